@@ -1,3 +1,3 @@
 systole_library(control KIND outer
   SOURCES commands.cpp requests.cpp rollout.cpp what_if.cpp
-  USES health manager_client)
+  USES config health manager_client)

@@ -8,11 +8,13 @@
 #include "cib/xml/cib_xml.hpp"
 #include "cib/xml/resource_xml.hpp"
 #include "common/base/exit_codes.hpp"
+#include "common/base/ip.hpp"
 #include "common/base/names.hpp"
 #include "common/base/text.hpp"
 #include "common/base/time.hpp"
 #include "common/client/manager.hpp"
 #include "common/client/stored_attribute.hpp"
+#include "common/config/cluster_conf.hpp"
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
@@ -677,6 +679,20 @@ Result<health::StatusView> gather_status(DaemonLink& daemon) {
   const auto situation = gather_situation(daemon);
   if (!situation) return situation.error();
   return health::make_status(*situation);
+}
+
+Result<void> check_not_of_member(const ipc::ClusterInfo& cluster, const std::string& ip) {
+  const auto is_it = [wanted = parse_ip(ip)](const std::string& each) { return wanted && parse_ip(each) == wanted; };
+  const auto taken = [&](const std::string& name) {
+    return Error{Errc::invalid, fmt::format("{} is the address of {} itself: choose another one", ip, name)};
+  };
+  for (const ipc::NodeInfo& node : cluster.nodes)
+    if (std::ranges::any_of(node.links, is_it, &ipc::LinkInfo::address)) return taken(node.name);
+  // The daemon reports only its peers' addresses.
+  if (const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf)))
+    for (const config::NodeConf& node : conf->nodes)
+      if (std::ranges::any_of(node.addresses, is_it)) return taken(node.name);
+  return {};
 }
 
 Result<bool> update_chronicle(DaemonLink& daemon, wire::ipc::ChronicleReply& known) {

@@ -67,6 +67,8 @@ Result<void> give_up_root();
 
 // ---- queries
 
+/// Fails if a member has this address for one of its links. As a resource, it would be taken away from that member.
+Result<void> check_not_of_member(const wire::ipc::ClusterInfo& cluster, const std::string& ip);
 /// Asks the daemon for everything that health/ judges. `now` is in seconds since 1970.
 Result<health::Situation> gather_situation(DaemonLink& daemon, std::int64_t now = std::time(nullptr));
 Result<health::StatusView> gather_status(DaemonLink& daemon);

@@ -597,6 +597,12 @@ class ConfigCommand {
     return wanted;
   }
 
+  bool is_new_address(const std::string& name, const std::string& value) const {
+    const auto* const resource = cib::find_primitive(now_.configuration(), ResourceId{name.substr(0, name.rfind('.'))});
+    return name.ends_with(".ip") && resource != nullptr && resource->type.starts_with("IPaddr") &&
+           value != value_in(now_.values, name);
+  }
+
   Result<int> change(const Pairs& wanted, const std::string& verb) const {
     Result<std::string> document = now_.document;
     config::Words shared;
@@ -616,18 +622,19 @@ class ConfigCommand {
     tell_(lines);
     if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
     if (const auto valid = preview_backups(wanted); !valid) return valid.error();
+    const auto cluster = Members(daemon_, console_).cluster();
+    if (!cluster) return cluster.error();
+    for (const auto& [name, value] : wanted)
+      if (const auto free = control::check_not_of_member(*cluster, value); !free && is_new_address(name, value))
+        return free.error();
     const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, {}, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");
     if (const auto seen = *document == now_.document ? Result<void>() : preview(*document, verb == "undo"); !seen)
       return seen.error();
     const bool changes = *concerns_members || !record.empty(), applies = changes && is_confirmed(verb);
-    if (!changes) {  // this node's copy can have a change that the cluster has never accepted
-      const auto cluster = Members(daemon_, console_).cluster();
-      if (!cluster) return cluster.error();
-      if (cluster->leader.empty())
-        return Error{Errc::not_connected, "this node has no leader, so it does not know the cluster's settings"};
-    }
+    if (!changes && cluster->leader.empty())  // this node's copy can have a change that the cluster has never accepted
+      return Error{Errc::not_connected, "this node has no leader, so it does not know the cluster's settings"};
     if (const auto done = applies ? commit(*document, shared, record, verb == "undo") : Result<void>(); !done)
       return done.error();
     tell_(!changes         ? "Nothing had to be changed.\n"

@@ -1,4 +1,4 @@
 # add and remove.
 systole_library(resource_commands KIND outer
   SOURCES add.cpp
-  USES config control)
+  USES control)

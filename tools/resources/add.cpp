@@ -8,10 +8,8 @@
 
 #include "cib/model/lasting.hpp"
 #include "cib/xml/resource_xml.hpp"
-#include "common/base/ip.hpp"
 #include "common/base/text.hpp"
 #include "common/client/tool.hpp"
-#include "common/config/cluster_conf.hpp"
 #include "health/failures.hpp"
 #include "health/requests.hpp"
 #include "health/status.hpp"
@@ -233,17 +231,6 @@ int add_primitive(ToolContext& context, const AddOptions& options, const std::st
   return code;
 }
 
-/// Returns the member that has this address for one of its links; "" if there is none.
-std::string member_with(const wire::ipc::ClusterInfo& cluster, const std::string& ip) {
-  const auto is_it = [wanted = parse_ip(ip)](const std::string& each) { return parse_ip(each) == wanted; };
-  for (const wire::ipc::NodeInfo& node : cluster.nodes)
-    if (std::ranges::any_of(node.links, is_it, &wire::ipc::LinkInfo::address)) return node.name;
-  if (const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf)))
-    for (const config::NodeConf& node : conf->nodes)
-      if (std::ranges::any_of(node.addresses, is_it)) return node.name;
-  return {};
-}
-
 }  // namespace
 
 int add_address(ToolContext& context, const AddOptions& options, const control::Pause& pause) {
@@ -256,10 +243,8 @@ int add_address(ToolContext& context, const AddOptions& options, const control::
   if (const cib::Primitive* const owner = owner_of(configuration, address->ip))
     return fail(context, add_tool,
                 {Errc::exists, fmt::format("{} has the address {} already", owner->id.value, address->ip)});
-  if (const std::string member = member_with(situation->cluster, address->ip); !member.empty())
-    return fail(
-        context, add_tool,
-        {Errc::invalid, fmt::format("{} is the address of {} itself: choose another one", address->ip, member)});
+  if (const auto free = control::check_not_of_member(situation->cluster, address->ip); !free)
+    return fail(context, add_tool, free.error());
   const auto id = free_id(configuration, options.name, "ip-" + safe_id(address->ip));
   if (!id) return fail(context, add_tool, id.error());
   std::string constraints;

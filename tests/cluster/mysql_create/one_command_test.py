@@ -218,7 +218,7 @@ class Story(Case):
         for node, setting in (("n1", "deadtime=1"), ("n1", "mode=nonsense"), ("n1", "deadtme=2000"),
                               ("n1", "db.no_such=1"), ("n1", "stonith-enabled=perhaps"), ("n1", "lease=1"),
                               ("n1", "db.max_failover_time=banana"), ("n1", "db-vip.ip=10.77.0.300"),
-                              ("n3", "deadtime=6000"), ("n3", "maintenance-mode=true")):
+                              ("n1", "db-vip.ip=10.77.0.1"), ("n3", "deadtime=6000"), ("n3", "maintenance-mode=true")):
             done = self.pair.at(node, "systole", "config", "set", setting, "--yes", check=False)
             self.assertNotEqual(done.returncode, 0, setting)
         self.assertEqual(self.systole("n1", "config", "show"), before)
