@@ -457,9 +457,9 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   if (done) done = may_continue(backup.bytes + plan.log_bytes);
   if (done) done = run_tar(datadir, backup, false);
   if (!done) return done.error();
-  const auto start = [&](std::vector<std::string> options) -> Result<SideServer> {
-    if (!is_real) options.append_range(words(SideServer::without_remote_engines));
-    auto started = SideServer::start(settings_, datadir, purpose, options);
+  const auto start = [&](const std::vector<std::string>& options) -> Result<SideServer> {
+    using enum SideServer::RemoteEngines;
+    auto started = SideServer::start(settings_, datadir, purpose, options, is_real ? as_configured : off);
     if (const auto same = started ? started->install_live_plugins(settings_) : Result<void>(); !same)
       progress_("plugins that were installed after this backup may be missing: " + same.error().what);
     const auto harmless = started && !is_real ? started->check_no_remote_engine() : Result<void>();
@@ -489,18 +489,24 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   if (applied->refusal.empty()) return side;
   // No backup has the temporary tables of open sessions. The archive before it may create them.
   const RestoreTarget before{.up_to = position_of(backup.state), .older_than = backup.path};
+  plan.needs_engine = applied->lacks_engine && !is_real;
   if (applied->lacks_table && !has_begun_earlier_) {
     Backups once = *this;
     once.first_.clear();
     once.has_begun_earlier_ = true;
     if (const auto longer = once.plan(before); longer && side->stop()) {
-      plan.backup = longer->backup;
-      plan.transactions += longer->transactions;
-      plan.log_bytes += longer->log_bytes;
-      return once.rebuild(plan, workspace, purpose);
+      RestorePlan whole = plan;
+      whole.backup = longer->backup;
+      whole.transactions += longer->transactions;
+      whole.log_bytes += longer->log_bytes;
+      auto again = once.rebuild(whole, workspace, purpose);
+      if (again || !whole.needs_engine) {  // otherwise the table is missing because its engine is
+        plan = whole;
+        return again;
+      }
+      plan.needs_engine = true;
     }
   }
-  plan.needs_engine = applied->lacks_engine && !is_real;
   const std::string why =
       applied->refusal + (plan.needs_engine ? "; only a real restore uses tables whose rows are elsewhere" : "");
   const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, why); });

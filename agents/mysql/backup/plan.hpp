@@ -31,7 +31,7 @@ struct RestorePlan {
   std::string last = {}, left_out = {};  // describe the last transaction to apply and the next one; "": there is none
   std::vector<std::string> notes = {};   // what else the administrator must know, as clauses
   std::int64_t refused_s = 0;            // after a failed restore; see RefusedTransaction
-  bool needs_engine = false;             // that transaction is refused only by SideServer::without_remote_engines
+  bool needs_engine = false;             // that transaction is refused only for SideServer::RemoteEngines::off
 };
 std::string plan_in_words(const RestorePlan& plan);
 

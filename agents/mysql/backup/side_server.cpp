@@ -21,7 +21,7 @@ constexpr unsigned unknown_engine = 1286;
 }  // namespace
 
 Result<SideServer> SideServer::start(const Settings& settings, const std::string& datadir, const std::string& purpose,
-                                     const std::vector<std::string>& more_options) {
+                                     const std::vector<std::string>& more_options, RemoteEngines engines) {
   // Without symbolic links and innodb_directories, no statement can put a table outside of this datadir.
   // It must have no replication filter: with any of them, MariaDB skips ALTER SEQUENCE.
   // Today's time zone and strictness may not fit what was written earlier.
@@ -33,6 +33,9 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
       "--innodb-buffer-pool-dump-at-shutdown=OFF --innodb-flush-log-at-trx-commit=0 --innodb-doublewrite=OFF {} {}",
       relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));
   options.insert(options.end(), more_options.begin(), more_options.end());
+  if (engines == RemoteEngines::off)  // without the prefix, "connect" would pass for "connect-timeout"
+    for (const char* const name : {"federated", "connect", "spider", "s3"})
+      options.push_back(fmt::format("--loose-plugin-{}=OFF", name));
   std::optional<LocalServer> session;
   const auto answers = [&, own = settings](const std::string& socket) mutable -> Result<void> {
     own.socket = socket;
@@ -52,7 +55,11 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
                                                  .interrupted = InterruptMark::is_set,
                                                  .timeout = side_start_timeout,
                                                  .has_keyring = false});
-  if (started) return SideServer{std::move(*started), std::move(*session)};
+  if (started) {
+    SideServer side{std::move(*started), std::move(*session)};
+    const auto harmless = engines == RemoteEngines::off ? side.check_no_remote_engine() : Result<void>();
+    return harmless ? Result<SideServer>(std::move(side)) : harmless.error();
+  }
   const Error& why = started.error();
   if (why.code != Errc::permission) return Error{why.code, "no server starts on the backup: " + why.what};
   return Error{Errc::corrupt, fmt::format("the agent cannot log in to the backup: {}. [systole-control] in its "
@@ -159,7 +166,7 @@ Result<std::map<std::string, std::string>> SideServer::checksums(const Settings&
     if (!shape.columns.empty() && std::ranges::all_of(shape.columns, &Column::computed)) continue;
     const auto sum = columns ? ask(sum_question(shape, {}, {}, session.dialect()[Phrase::hash])) : columns;
     if (!sum && session.connection().is_broken()) return Error(sum.error());
-    if (!sum && sum.error().number == unknown_engine) continue;  // see without_remote_engines
+    if (!sum && sum.error().number == unknown_engine) continue;  // see RemoteEngines
     sums["the rows of " + shape.name.words()] =
         sum ? sum->text(0, "n") + " " + sum->text(0, "x") : std::string(unreadable);
   }

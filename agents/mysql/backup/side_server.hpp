@@ -16,16 +16,15 @@ struct SideServer {
   /// The log in the datadir that apply_log() applies. It must exist before the start.
   static constexpr std::string_view relay_log = "systole-restore.000001", relay_index = "systole-restore.index";
 
-  /// The options that turn off the engines whose rows are on other servers or in other files. With the prefix,
-  /// "connect" cannot pass for "connect-timeout".
-  static constexpr std::string_view without_remote_engines =
-      "--loose-plugin-federated=OFF --loose-plugin-connect=OFF --loose-plugin-spider=OFF --loose-plugin-s3=OFF";
-  /// Fails if one of them is on all the same.
-  Result<void> check_no_remote_engine();
+  /// The engines whose rows are on other servers or in other files, such as FEDERATED.
+  enum class RemoteEngines { off, as_configured };
 
   /// `purpose` is part of the name of its socket.
   static Result<SideServer> start(const Settings& settings, const std::string& datadir, const std::string& purpose,
-                                  const std::vector<std::string>& more_options = {});
+                                  const std::vector<std::string>& more_options = {},
+                                  RemoteEngines engines = RemoteEngines::off);
+  /// Fails if one of them is on all the same. Call it again after install_live_plugins().
+  Result<void> check_no_remote_engine();
   Result<void> stop() { return process.stop(30min); }
 
   struct Applied {

@@ -611,6 +611,9 @@ class FederatedOnMysql(Inspected):
         self.assertRegex(self.back_up(code=1), "CREATE TABLE.*rows are elsewhere")
         self.sql(primary, "INSERT demo.near SELECT COUNT(*) FROM demo.far")
         self.assertIn("has succeeded", self.back_up())
+        with self.beside(DIR) as socket:
+            read = self.pair.at("n2", *MARIADB, *socket, "-e", "SELECT * FROM demo.far", check=False)
+            self.assertIn("1286", read.stderr)
         self.sql(primary, "SET binlog_format = STATEMENT; INSERT demo.far VALUES (7)")
         count = "SELECT COUNT(*) FROM demo.near WHERE id = 7"
         wait_until(lambda: self.sql(primary, count) == "2", PATIENCE, "the replica to repeat it")
