@@ -88,13 +88,14 @@ class Context {
   }
 
  private:
-  /// Returns whether these units are ordered after the cluster, also through other services. With the opposite order,
+  /// Returns whether these units are ordered after the cluster, also through other ones. With the opposite order,
   /// systemd would break the cycle at shutdown, perhaps by not stopping the cluster.
   Result<bool> follows_cluster(std::vector<std::string> units) {
     for (std::size_t i = 0; i < units.size(); ++i) {
       const std::string name = units[i];
       if (has({"multi-user.target", "graphical.target", "systole.service", "pacemaker.service"}, name)) return true;
-      if (!name.ends_with(".service") || name.starts_with("systemd-")) continue;
+      const bool is_early = name.starts_with("systemd-") || has({"sysinit.target", "basic.target"}, name);
+      if (is_early || !(name.ends_with(".service") || name.ends_with(".target"))) continue;
       const auto facts = bus_.inspect(name);
       if (!facts) return facts.error();
       for (const std::string& each : facts->after)
