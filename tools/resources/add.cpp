@@ -208,6 +208,10 @@ int add_primitive(ToolContext& context, const AddOptions& options, const std::st
   const auto id = free_id(situation->configuration, options.name, safe_id(type));
   const auto parameters = id ? parameters_xml(*id, options.parameters) : id;
   if (!parameters) return fail(context, add_tool, parameters.error());
+  for (const std::string& each : options.parameters)
+    if (type.starts_with("IPaddr") && each.starts_with("ip="))
+      if (const auto free = control::check_not_of_member(situation->cluster, each.substr(3)); !free)
+        return fail(context, add_tool, free.error());
   std::string constraints;
   const std::string top = options.everywhere ? *id + "-clone" : *id;
   if (!options.with.empty()) {

@@ -83,6 +83,9 @@ TEST_F(Add, refuses_the_address_of_a_member) {
   daemon.cluster.nodes.at(1).links = {{.state = "up", .address = "192.0.2.2"}};
   EXPECT_NE(add_address(context, {.what = "192.0.2.2/24"}, without_pause), 0);
   EXPECT_TRUE(has_facts(context.err, {"192.0.2.2", "n2"}));
+  context.err.clear();
+  EXPECT_NE(add_agent(context, {.what = "ocf:heartbeat:IPaddr2", .parameters = {"ip=192.0.2.2"}}, without_pause), 0);
+  EXPECT_TRUE(has_facts(context.err, {"192.0.2.2", "n2"}));
 }
 
 TEST_F(Add, an_address_is_added_once) {
