@@ -66,9 +66,10 @@ Result<void> check_nothing_is_left(SocketLink& daemon, const std::string& name) 
   const auto idle = control::wait_until_idle(true, 10min);
   const auto view = idle ? control::gather_status(daemon) : idle.error();
   if (!view || view->health() < health::Health::out_of_service) return view ? Result<void>() : view.error();
-  return Error{
-      Errc::refused,
-      name + " has left, but may still have resources: solve what 'systole status' reports, then run this again"};
+  return Error{Errc::refused,
+               fmt::format("{0} has left, but may still have resources: see 'systole status'. When they are "
+                           "stopped, or {0} is off, run 'systole confirm-lost {0}', and then this command again",
+                           name)};
 }
 
 bool is_accepted(const ipc::Reply& reply) {

@@ -629,17 +629,19 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
   const auto own = read_own_cluster({.paths = {}, .node = options.name, .address = {}, .again = {}});
   const auto is_host = [&](const config::NodeConf& node) { return has(node.addresses, to_text(token->host.ip)); };
   if (own && own->here().witness == as_witness && std::ranges::any_of(own->conf.nodes, is_host)) {
+    const auto or_removed = [&](const std::string& text) {
+      const auto none = belongs_to_no_cluster(options.paths);
+      return none ? text : fmt::format("{}. If it was removed: {}", text, none.error().what);
+    };
     // A node that was removed while it was off would lead a cluster of its own.
     if (!as_witness && !running_daemon(options.paths.run_directory) &&
         may_exist(options.paths.state_directory + "/term"))
-      if (const auto none = belongs_to_no_cluster(options.paths); !none)
-        return Error{none.error().code, fmt::format("if this node is still a member, run '{}' instead. Otherwise: {}",
-                                                    start_command(), none.error().what)};
+      return Error{Errc::exists, or_removed(fmt::format("if this node is still a member, run '{}'", start_command()))};
     const auto started = start_daemon(as_witness);
     // The others know a node before it has its files. They learn of a witness only afterwards.
     const auto found = started ? await_membership(members, as_witness ? 10s : timeout) : started.error();
     if (found) return *started ? Joined::now : Joined::before;
-    if (!as_witness) return found.error();
+    if (!as_witness) return Error{found.error().code, or_removed(found.error().what)};
   } else if (::access(options.paths.config.c_str(), F_OK) == 0) {
     return belongs_to_no_cluster(options.paths).error();
   }
