@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/server/flavor.hpp"
 
-#include <algorithm>
-
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
@@ -17,7 +15,7 @@ Result<void> note_missing_relay_log(const Preparation& what) {
   if (!listed && listed.error().code != Errc::not_found) return listed.error();
   if (const auto rights = Owner(what.settings).rights(); !rights)
     return rights.error();
-  else if (listed && std::ranges::any_of(*listed, may_exist))
+  else if (listed && !listed->empty() && may_exist(listed->back()))
     return {};
   return IncompleteMark(what.settings).set_once("its relay log is gone");
 }

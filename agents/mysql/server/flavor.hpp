@@ -34,9 +34,9 @@ struct Preparation {
   }
 };
 
-/// Marks the database of an in-sync replica as incomplete if its index lists no file that exists, as on a replaced disk
-/// or after a clean-up by hand. A server always keeps the file that it is writing. It would begin an empty relay log,
-/// and what it has acknowledged would count as nothing.
+/// Marks the database of an in-sync replica as incomplete if the last file in its index is missing, as on a replaced
+/// disk or after a clean-up by hand. A server always keeps the file that it is writing. It would begin an empty relay
+/// log, and what it has acknowledged would count as nothing.
 Result<void> note_missing_relay_log(const Preparation& what);
 
 class Flavor {

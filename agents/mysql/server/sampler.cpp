@@ -296,7 +296,7 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   const auto alone = number("alone"), lapses = number("lapses");
   if (!alone || !lapses) return Error{Errc::invalid, "the server did not report its semi-sync counters"};
   seen.alone = *alone;
-  seen.lapses = *lapses;
+  seen.lapses = *lapses + setbacks_;
   seen.readers = readers_in(text("readers"), settings_.replication.user);
   if (holder_) held_at_ = boot_time();
   if (number("holds") != 1U) holder_.reset();
@@ -344,6 +344,12 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
   waits_for_room_ = number("room").value_or(0);
   log_index_ = text("log_index");
+  if (!seen.source_on) {
+    acknowledged_to_.reset();
+  } else if (!acknowledged_to_ && server.dialect().is_mysql()) {
+    acknowledged_to_.emplace();
+    check_log_grows();
+  }
   return {};
 }
 
@@ -423,10 +429,26 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
   return DeletedLogs{.path = files.front(), .purge_to = oldest->substr(oldest->rfind('/') + 1)};
 }
 
+// MySQL numbers its next log by the files that it finds. A commit before the last acknowledged place then does not
+// wait, and counts as acknowledged, until semi-sync has been off.
+void Sampler::check_log_grows() {
+  if (!acknowledged_to_) return;
+  const auto index = indexed_logs(log_index_, settings_);
+  const auto rights = Owner(settings_).rights();
+  if (!rights || !index || index->empty()) return;  // see deleted_logs()
+  std::error_code unknown;
+  const Coordinates end{last_part(index->back()), std::filesystem::file_size(index->back(), unknown)};
+  if (unknown) return;
+  if (std::tie(end.file, end.position) >= std::tie(acknowledged_to_->file, acknowledged_to_->position))
+    acknowledged_to_ = end;
+  else
+    ++setbacks_;
+}
+
 Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
   if (!deleted.purge_to.empty()) return run("PURGE BINARY LOGS TO " + sql_literal(deleted.purge_to), timeout);
   if (settings_.product != Product::mysql) return run("FLUSH BINARY LOGS", timeout);
-  // MySQL numbers its next log by the files that it finds. With a lower number, commits would count as acknowledged.
+  // A stand-in keeps the number from falling; see check_log_grows().
   const Deadline deadline = Deadline::in(timeout);
   const auto own = spare(deadline);
   const auto active = own ? (*own)->ask(std::string((*own)->dialect()[Phrase::show_log]), deadline) : own.error();

@@ -93,6 +93,8 @@ class Sampler {
   std::uint64_t times_written_to() const { return times_written_to_; }
   /// Returns nullopt if no log is missing, or if that is unknown.
   std::optional<DeletedLogs> deleted_logs() const;
+  /// Lets the next sample count a lapse of semi-sync if the binary log has begun again at a lower place.
+  void check_log_grows();
   /// The base name of the binary log.
   const std::string& log() const { return log_; }
   const std::string& log_index() const { return log_index_; }
@@ -158,6 +160,8 @@ class Sampler {
   std::optional<Fault> fault_;
   unsigned long waits_for_room_ = 0;
   std::string log_, log_index_;
+  std::optional<Coordinates> acknowledged_to_;  // on MySQL: the log's furthest end since semi-sync was switched on
+  std::uint64_t setbacks_ = 0;
   std::optional<std::uint64_t> refused_;  // clients for lack of connections, by the server's counter
   std::optional<Time> refused_at_;
   std::optional<Time> locked_since_;  // when writers began to wait for a lock of all tables

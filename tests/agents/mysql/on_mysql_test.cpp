@@ -342,6 +342,20 @@ TEST_F(OnMysql, a_vanished_relay_log_is_not_forgotten_by_a_restart) {
   expect_no_promotion("relay log is gone");
 }
 
+TEST_F(OnMysql, commits_wait_again_after_the_log_was_renumbered) {
+  const std::uint64_t before = rig().record().sequence;
+  const fs::path base = rig().sql("n1", "SELECT @@log_bin_basename");
+  for (const auto& entry : fs::directory_iterator(base.parent_path()))
+    if (entry.path().stem() == base.filename()) fs::remove(entry.path());
+  run("n1", "FLUSH BINARY LOGS");
+  if (words(rig().sql("n1", "SHOW BINARY LOG STATUS")).front().ends_with(".000001")) {  // unless the helper was faster
+    EXPECT_TRUE(eventually([&] { return rig().record().sequence > before; })) << "the replica leaves sync";
+  }
+  ASSERT_TRUE(follows("n2"));
+  const auto waits = [&] { return rig().sql("n1", "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_tx_waits'"); };
+  EXPECT_TRUE(eventually([&, first = waits()] { return rig().sql("n1", "ANALYZE TABLE d.t"), waits() != first; }));
+}
+
 TEST_F(OnMysql, the_log_after_deleted_ones_has_a_higher_number) {
   const auto active = [&] { return words(rig().sql("n1", "SHOW BINARY LOG STATUS")).front(); };
   const std::string before = active();
