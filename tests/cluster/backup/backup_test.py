@@ -601,8 +601,8 @@ class FederatedOnMysql(Inspected):
             path.write_text(f"{path.read_text()}[mysqld]\nfederated\n")
         for node in ("n2", "n1"):
             self.pair.at(node, "sh", "-c", "kill -9 $(cat /run/mysqld/mysqld.pid)")
-            wait_until(lambda: "YES" in self.pair.sql(node, "SELECT SUPPORT FROM information_schema.ENGINES WHERE "
-                                                      "ENGINE = 'FEDERATED'"), PATIENCE, "the restart", 0.5)
+            loaded = "SELECT 1 FROM information_schema.ENGINES WHERE ENGINE = 'FEDERATED' AND SUPPORT = 'YES'"
+            wait_until(lambda: self.pair.sql(node, loaded), PATIENCE, "the restart", 0.5)
             primary = self.await_pair()
         self.back_up()
         self.sql(primary, "CREATE TABLE demo.near (id INT); CREATE USER far; GRANT ALL ON demo.* TO far")
