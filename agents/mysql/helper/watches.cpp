@@ -103,7 +103,6 @@ void ServerGuard::restore_server(const ServerView& seen) {
   if (seen.longest_wait >= 100ms || !logs_.is_due()) return;
   reopen_rotated_logs();
   if (seen.writable && record_.is_due()) restore_record();
-  sampler_.check_log_grows();
   // A log must be missing twice, because the server may just have purged it.
   const auto before = std::exchange(deleted_logs_, sampler_.deleted_logs());
   if (!deleted_logs_) is_deletion_reported_ = false;

@@ -43,7 +43,8 @@ void add_counters(Sample& sample, const sql::Table& status, const Dialect& diale
            {"binlog_snapshot_position", "size"},
            {fmt::format("{}_no_times", source), "lapses"},
            {fmt::format("{}_no_tx", source), "alone"},
-           {fmt::format("{}_yes_tx", source), "acknowledged"}})
+           {fmt::format("{}_yes_tx", source), "acknowledged"},
+           {fmt::format("{}_net_waits", source), "requested"}})
     sample.cells.emplace(column, status.text(0, name));
 }
 
@@ -280,6 +281,24 @@ Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,
   return std::min<Duration>(std::chrono::milliseconds(wait_ms.value_or(0)), now - none_waited_at_);
 }
 
+/// Both servers compare the names of logs as text. If a later log sorts lower, as after number 999999, or after MySQL
+/// has begun again at 1, commits count as acknowledged although the server no longer asks for that. This lasts until
+/// semi-sync has been off.
+std::uint64_t Sampler::silent_lapses(const Sample& sample) {
+  constexpr unsigned samples_needed = 3;  // the counters of one commit can be in two of them
+  const auto acknowledged = sample.number("acknowledged"), requested = sample.number("requested");
+  if (!acknowledged || !requested || sample.number("wait")) {
+    unrequested_.reset();
+  } else if (!unrequested_ || unrequested_->requested != *requested || *acknowledged < unrequested_->acknowledged) {
+    unrequested_ = {.requested = *requested, .acknowledged = *acknowledged};
+  } else if (std::exchange(unrequested_->acknowledged, *acknowledged) != *acknowledged &&
+             ++unrequested_->samples == samples_needed) {
+    unrequested_.reset();
+    ++silent_lapses_;
+  }
+  return silent_lapses_;
+}
+
 Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline) {
   const auto text = [&](std::string_view column) { return sample.text(column); };
   const auto number = [&](std::string_view column) { return sample.number(column); };
@@ -296,7 +315,7 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   const auto alone = number("alone"), lapses = number("lapses");
   if (!alone || !lapses) return Error{Errc::invalid, "the server did not report its semi-sync counters"};
   seen.alone = *alone;
-  seen.lapses = *lapses + setbacks_;
+  seen.lapses = *lapses + silent_lapses(sample);
   seen.readers = readers_in(text("readers"), settings_.replication.user);
   if (holder_) held_at_ = boot_time();
   if (number("holds") != 1U) holder_.reset();
@@ -344,12 +363,6 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
     seen.why_incomplete = seen.log_closed ? "its server has closed the binary log after an error" : gap_in(text);
   waits_for_room_ = number("room").value_or(0);
   log_index_ = text("log_index");
-  if (!seen.source_on) {
-    acknowledged_to_.reset();
-  } else if (!acknowledged_to_ && server.dialect().is_mysql()) {
-    acknowledged_to_.emplace();
-    check_log_grows();
-  }
   return {};
 }
 
@@ -429,26 +442,10 @@ std::optional<DeletedLogs> Sampler::deleted_logs() const {
   return DeletedLogs{.path = files.front(), .purge_to = oldest->substr(oldest->rfind('/') + 1)};
 }
 
-// MySQL numbers its next log by the files that it finds. A commit before the last acknowledged place then does not
-// wait, and counts as acknowledged, until semi-sync has been off.
-void Sampler::check_log_grows() {
-  if (!acknowledged_to_) return;
-  const auto index = indexed_logs(log_index_, settings_);
-  const auto rights = Owner(settings_).rights();
-  if (!rights || !index || index->empty()) return;  // see deleted_logs()
-  std::error_code unknown;
-  const Coordinates end{last_part(index->back()), std::filesystem::file_size(index->back(), unknown)};
-  if (unknown) return;
-  if (std::tie(end.file, end.position) >= std::tie(acknowledged_to_->file, acknowledged_to_->position))
-    acknowledged_to_ = end;
-  else
-    ++setbacks_;
-}
-
 Result<void> Sampler::forget(const DeletedLogs& deleted, Duration timeout) {
   if (!deleted.purge_to.empty()) return run("PURGE BINARY LOGS TO " + sql_literal(deleted.purge_to), timeout);
   if (settings_.product != Product::mysql) return run("FLUSH BINARY LOGS", timeout);
-  // A stand-in keeps the number from falling; see check_log_grows().
+  // MySQL numbers its next log by the files that it finds; see silent_lapses().
   const Deadline deadline = Deadline::in(timeout);
   const auto own = spare(deadline);
   const auto active = own ? (*own)->ask(std::string((*own)->dialect()[Phrase::show_log]), deadline) : own.error();

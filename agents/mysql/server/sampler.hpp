@@ -93,8 +93,6 @@ class Sampler {
   std::uint64_t times_written_to() const { return times_written_to_; }
   /// Returns nullopt if no log is missing, or if that is unknown.
   std::optional<DeletedLogs> deleted_logs() const;
-  /// Lets the next sample count a lapse of semi-sync if the binary log has begun again at a lower place.
-  void check_log_grows();
   /// The base name of the binary log.
   const std::string& log() const { return log_; }
   const std::string& log_index() const { return log_index_; }
@@ -138,6 +136,7 @@ class Sampler {
   void check_settings(const Cells& text, Product product, ServerView& seen);
   void check_seal(const Cells& text, const ServerView& seen);
   Duration longest_wait(Time now, std::optional<std::uint64_t> wait_ms, std::optional<std::uint64_t> acknowledged);
+  std::uint64_t silent_lapses(const Sample& sample);
   Result<void> source_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline);
   void measure_backlog(Time now, const Replication& status, ServerView& seen);
   Result<void> replica_facts(LocalServer& server, const Sample& sample, ServerView& seen, Deadline deadline);
@@ -160,8 +159,13 @@ class Sampler {
   std::optional<Fault> fault_;
   unsigned long waits_for_room_ = 0;
   std::string log_, log_index_;
-  std::optional<Coordinates> acknowledged_to_;  // on MySQL: the log's furthest end since semi-sync was switched on
-  std::uint64_t setbacks_ = 0;
+  /// The semi-sync counters since the server last asked for an acknowledgement, and how often commits have got one.
+  struct Unrequested {
+    std::uint64_t requested = 0, acknowledged = 0;
+    unsigned samples = 0;
+  };
+  std::optional<Unrequested> unrequested_;
+  std::uint64_t silent_lapses_ = 0;
   std::optional<std::uint64_t> refused_;  // clients for lack of connections, by the server's counter
   std::optional<Time> refused_at_;
   std::optional<Time> locked_since_;  // when writers began to wait for a lock of all tables

@@ -209,6 +209,22 @@ TEST_F(DeletedBinaryLogs, between_others_are_reported_by_the_waiting_replica) {
   EXPECT_TRUE(eventually([&] { return fault().starts_with("stalled "); })) << fault();
 }
 
+TEST_F(Pair, commits_wait_again_after_the_millionth_log) {
+  std::ofstream(rig.folder("n1") + "/data/mysql-bin.999990") << "";
+  ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
+  const auto write = [&] { rig.sql("n1", "UPDATE d.t SET k = k + 1"); };
+  const auto waits = [&] { return rig.sql("n1", "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master_net_waits'"); };
+  const auto is_last = [&] { return rig.sql("n1", "SHOW MASTER STATUS").contains(".999999"); };
+  for (int i = 0; i < 9 && !is_last(); ++i) ASSERT_EQ(rig.sql("n1", "FLUSH BINARY LOGS"), "");
+  ASSERT_TRUE(is_last());
+  ASSERT_EQ(rig.sql("n1", "INSERT INTO d.t VALUES (1)"), "");
+  const std::uint64_t before = rig.record().sequence;
+  ASSERT_EQ(rig.sql("n1", "FLUSH BINARY LOGS"), "");
+  EXPECT_TRUE(eventually([&] { return write(), rig.record().sequence > before; })) << "the replica leaves sync";
+  ASSERT_TRUE(eventually([&] { return rig.has_in_sync("n2"); }));
+  EXPECT_TRUE(eventually([&, first = waits()] { return write(), waits() != first; }));
+}
+
 TEST_F(Pair, notices_a_dropped_account_before_it_reconnects) {
   ASSERT_NO_FATAL_FAILURE(rig.make_pair_of("n1", "n2"));
   const std::string host = rig.sql("n1", "SELECT Host FROM mysql.user WHERE User = 'repl'");

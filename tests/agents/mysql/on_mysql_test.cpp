@@ -343,17 +343,20 @@ TEST_F(OnMysql, a_vanished_relay_log_is_not_forgotten_by_a_restart) {
 }
 
 TEST_F(OnMysql, commits_wait_again_after_the_log_was_renumbered) {
+  run("n1", "FLUSH BINARY LOGS");
+  run("n1", "INSERT INTO d.t VALUES (1)");
+  rig().end_background("n1");
   const std::uint64_t before = rig().record().sequence;
   const fs::path base = rig().sql("n1", "SELECT @@log_bin_basename");
   for (const auto& entry : fs::directory_iterator(base.parent_path()))
     if (entry.path().stem() == base.filename()) fs::remove(entry.path());
   run("n1", "FLUSH BINARY LOGS");
-  if (words(rig().sql("n1", "SHOW BINARY LOG STATUS")).front().ends_with(".000001")) {  // unless the helper was faster
-    EXPECT_TRUE(eventually([&] { return rig().record().sequence > before; })) << "the replica leaves sync";
-  }
+  ASSERT_EQ(rig().call("n1", "monitor").code, 8);
+  const auto write = [&] { rig().sql("n1", "UPDATE d.t SET k = k + 1"); };
+  EXPECT_TRUE(eventually([&] { return write(), rig().record().sequence > before; })) << "the replica leaves sync";
   ASSERT_TRUE(follows("n2"));
   const auto waits = [&] { return rig().sql("n1", "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_source_tx_waits'"); };
-  EXPECT_TRUE(eventually([&, first = waits()] { return rig().sql("n1", "ANALYZE TABLE d.t"), waits() != first; }));
+  EXPECT_TRUE(eventually([&, first = waits()] { return write(), waits() != first; }));
 }
 
 TEST_F(OnMysql, the_log_after_deleted_ones_has_a_higher_number) {
