@@ -442,6 +442,23 @@ std::vector<std::string> options_for_replay(const RestorePlan& plan, const Setti
 
 }  // namespace
 
+Result<void> Backups::write_relay_log(const RestorePlan& plan, const std::string& datadir) const {
+  const std::string log = fmt::format("{}/{}", datadir, SideServer::relay_log);
+  Result<void> done;
+  Fd file;
+  if (const auto rights = Owner(settings_).rights()) {
+    done = write_file(fmt::format("{}/{}", datadir, SideServer::relay_index), "./" + last_part(log) + "\n");
+    file.reset(::open(log.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  }
+  const auto write_log = [&] {
+    FileWriter writer(log, std::move(file));
+    return write_planned_log(plan, writer);
+  };
+  if (done)
+    done = file ? as_user(owner_, write_log, {file.get()}) : errno_error(fmt::format("cannot create '{}'", log));
+  return done;
+}
+
 Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const {
   const bool is_real = !workspace.starts_with(folder_);
   const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
@@ -451,7 +468,7 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   };
   progress_(fmt::format("restoring the backup of {} ({}) and {}", time_in_words(plan.backup.time_s),
                         size_in_words(plan.backup.bytes), plural(plan.transactions, "transaction")));
-  const std::string datadir = database_in(workspace), log = fmt::format("{}/{}", datadir, SideServer::relay_log);
+  const std::string datadir = database_in(workspace);
   Backup backup = plan.backup;
   auto done = create_workspace(settings_, workspace);
   if (done) done = may_continue(backup.bytes + plan.log_bytes);
@@ -467,18 +484,7 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   };
   if (plan.transactions == 0) return start({});
 
-  Fd file;
-  if (const auto rights = Owner(settings_).rights()) {
-    done = write_file(fmt::format("{}/{}", datadir, SideServer::relay_index), "./" + last_part(log) + "\n");
-    file.reset(::open(log.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-  }
-  const auto write_log = [&] {
-    FileWriter writer(log, std::move(file));
-    return write_planned_log(plan, writer);
-  };
-  if (done)
-    done = file ? as_user(owner_, write_log, {file.get()}) : errno_error(fmt::format("cannot create '{}'", log));
-  file.reset();
+  done = write_relay_log(plan, datadir);
   auto side = done ? start(options_for_replay(plan, settings_)) : done.error();
   if (!side) return side;
   const auto apply = [&] {

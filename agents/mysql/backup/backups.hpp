@@ -66,6 +66,7 @@ class Backups {
   Result<void> take(const std::function<Result<Timeline>()>& catch_up, const std::string& workspace) const;
   Result<void> prove(const std::string& workspace) const;
   Result<void> compare(const Backup& previous, Backup& newest, const std::string& workspace) const;
+  Result<void> write_relay_log(const RestorePlan& plan, const std::string& datadir) const;
   Result<void> run_tar(const std::string& datadir, Backup& backup, bool packs) const;
   std::int64_t due_s() const;
 

@@ -2,6 +2,9 @@
 #include "agents/mysql/backup/side_server.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <array>
 
 #include "agents/mysql/copy/copy_places.hpp"
 #include "agents/mysql/policy/comparison.hpp"
@@ -17,6 +20,7 @@ namespace {
 
 constexpr Duration side_start_timeout = 1h, side_work_timeout = 24h;
 constexpr unsigned unknown_engine = 1286;
+constexpr std::array remote_engines{"federated", "connect", "spider", "s3"};
 
 }  // namespace
 
@@ -34,8 +38,7 @@ Result<SideServer> SideServer::start(const Settings& settings, const std::string
       relay_index, join(overruling_options(settings.product), " "), settings.traits().side_options));
   options.insert(options.end(), more_options.begin(), more_options.end());
   if (engines == RemoteEngines::off)  // without the prefix, "connect" would pass for "connect-timeout"
-    for (const char* const name : {"federated", "connect", "spider", "s3"})
-      options.push_back(fmt::format("--loose-plugin-{}=OFF", name));
+    for (const char* const name : remote_engines) options.push_back(fmt::format("--loose-plugin-{}=OFF", name));
   std::optional<LocalServer> session;
   const auto answers = [&, own = settings](const std::string& socket) mutable -> Result<void> {
     own.socket = socket;
@@ -91,7 +94,7 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
                      fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),
                                  utf8_prefix(applier_error_in_words(error), 300)),
                      status->text(0, "Last_SQL_Errno") == "1146",
-                     status->text(0, "Last_SQL_Errno") == std::to_string(unknown_engine)};
+                     is_turned_off(parse_int<unsigned>(status->text(0, "Last_SQL_Errno")).value_or(0))};
     if (contains(*position, to)) break;
     if (!status->text(0, "Relay_Log_File").ends_with(relay_log)) return Applied{*position, "it was ignored"};
   }
@@ -121,12 +124,24 @@ Result<void> SideServer::install_live_plugins(const Settings& settings) {
   return all;
 }
 
-Result<void> SideServer::check_no_remote_engine() {
-  const auto engines = session.ask(
-      "SELECT 1 FROM information_schema.ENGINES WHERE SUPPORT IN ('YES', 'DEFAULT') AND ENGINE IN ('FEDERATED', "
-      "'CONNECT', 'SPIDER', 'S3')",
+Result<bool> SideServer::has_remote_engine(std::string_view status) {
+  const auto found = session.ask(
+      fmt::format(
+          "SELECT 1 FROM information_schema.PLUGINS WHERE PLUGIN_STATUS = '{}' AND LOWER(PLUGIN_NAME) IN ('{}')",
+          status, fmt::join(remote_engines, "', '")),
       Deadline::in(1min));
-  if (!engines || engines->rows.empty()) return engines ? Result<void>() : Error(engines.error());
+  return found ? Result<bool>(!found->rows.empty()) : Error(found.error());
+}
+
+/// Any other engine that is missing is a defect.
+bool SideServer::is_turned_off(unsigned error) {
+  const auto is_off = error == unknown_engine ? has_remote_engine("DISABLED") : false;
+  return is_off && *is_off;
+}
+
+Result<void> SideServer::check_no_remote_engine() {
+  const auto is_on = has_remote_engine("ACTIVE");
+  if (!is_on || !*is_on) return is_on ? Result<void>() : is_on.error();
   return Error{Errc::refused, "the server has loaded an engine through which it could write to another server"};
 }
 
@@ -166,7 +181,7 @@ Result<std::map<std::string, std::string>> SideServer::checksums(const Settings&
     if (!shape.columns.empty() && std::ranges::all_of(shape.columns, &Column::computed)) continue;
     const auto sum = columns ? ask(sum_question(shape, {}, {}, session.dialect()[Phrase::hash])) : columns;
     if (!sum && session.connection().is_broken()) return Error(sum.error());
-    if (!sum && sum.error().number == unknown_engine) continue;  // see RemoteEngines
+    if (!sum && is_turned_off(sum.error().number)) continue;
     sums["the rows of " + shape.name.words()] =
         sum ? sum->text(0, "n") + " " + sum->text(0, "x") : std::string(unreadable);
   }

@@ -43,6 +43,10 @@ struct SideServer {
   /// Returns a checksum for each definition, each account and the rows of each table, by a name for messages.
   Result<std::map<std::string, std::string>> checksums(const Settings& settings);
   static constexpr std::string_view unreadable = "?";  // in place of a checksum
+
+ private:
+  Result<bool> has_remote_engine(std::string_view status);
+  bool is_turned_off(unsigned error);
 };
 
 }  // namespace systole::mysql
