@@ -848,6 +848,7 @@ token that works only once.
 
 Makes this machine a member of the cluster whose *systole init --database* or *systole node add* has printed the token, and starts it. If
 the cluster has a database, a node copies it and waits until it is in sync. The command can be repeated, and does only what is missing.
+It does not start a former member that was stopped, because that may have been removed.
 
 If the token is *-*, it is read from standard input. This is safer, because other local users can see the arguments of running
 programs and might use the token first.
@@ -926,7 +927,7 @@ cluster manager has taken over, which takes about a minute. The command replaces
 
 If it fails or is killed, run it again, and it continues; or run it in the other direction. Until then, the resources keep running, but
 no cluster manager monitors them. To give up while the old manager still runs on every node, delete the cluster options
-*maintenance-mode* and *shutdown-keeps-resources*.
+*maintenance-mode* and *shutdown-keeps-resources*, and on each node _/run/systole-grow.agreed_ and _/var/lib/systole/grow_.
 
 *--to* _MANAGER_
 	The cluster manager that takes over: _pacemaker_ or _systole_.

@@ -622,11 +622,12 @@ class ConfigCommand {
     tell_(lines);
     if (verb == "diff") return lines.empty() ? exit_code::ok : exit_code::error;
     if (const auto valid = preview_backups(wanted); !valid) return valid.error();
-    const auto cluster = Members(daemon_, console_).cluster();
-    if (!cluster) return cluster.error();
+    const auto reply = daemon_.ask(wire::ipc::QueryCluster{});
+    if (!reply || !reply->cluster) return reply ? refusal(*reply) : reply.error();
+    const auto& cluster = reply->cluster;
     for (const auto& [name, value] : wanted)
-      if (const auto free = control::check_not_of_member(*cluster, value); !free && is_new_address(name, value))
-        return free.error();
+      if (is_new_address(name, value))
+        if (const auto free = control::check_not_of_member(*cluster, value); !free) return free.error();
     const auto concerns_members = shared.empty() ? false : set_words(daemon_, console_, shared, {}, true);
     if (!concerns_members) return concerns_members.error();
     if (*concerns_members) tell_("\nEach member changes its cluster.conf in turn. The resources keep running.\n");

@@ -63,6 +63,8 @@ std::string obstacle_to_removal(const health::StatusView& view, const ipc::NodeI
 Result<void> check_nothing_is_left(SocketLink& daemon, const std::string& name) {
   const auto now = control::gather_situation(daemon);
   if (!now || !health::waits_for_confirmation(*now)) return now ? Result<void>() : now.error();
+  const auto state = now->status.nodes.find(NodeName{name});
+  if (state != now->status.nodes.end() && state->second.expected == "down") return {};  // it has stopped everything
   const auto idle = control::wait_until_idle(true, 10min);
   const auto view = idle ? control::gather_status(daemon) : idle.error();
   if (!view || view->health() < health::Health::out_of_service) return view ? Result<void>() : view.error();
