@@ -26,6 +26,7 @@
 #include "common/os/child.hpp"
 #include "common/os/clock.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/launch.hpp"
 #include "common/os/process.hpp"
 #include "common/os/staged_files.hpp"

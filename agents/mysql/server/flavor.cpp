@@ -4,7 +4,7 @@
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/server/owner.hpp"
 #include "agents/mysql/server/replication.hpp"
-#include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 
 namespace systole::mysql {
 
