@@ -517,7 +517,7 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
       applied->refusal + (plan.needs_engine ? "; only a real restore uses tables whose rows are elsewhere" : "");
   const auto named = as_user(owner_, [&] { return name_refused(plan, applied->position, why); });
   if (named) plan.refused_s = named->time_s;
-  return Error{Errc::corrupt, without_controls(named ? named->text : applied->refusal)};
+  return Error{Errc::corrupt, without_controls(named ? named->text : why + "; " + named.error().what)};
 }
 
 Result<std::string> Backups::fetch_table(RestorePlan plan, const std::string& table, const std::string& copy) const {

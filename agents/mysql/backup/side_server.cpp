@@ -96,7 +96,9 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
                      status->text(0, "Last_SQL_Errno") == "1146",
                      is_turned_off(parse_int<unsigned>(status->text(0, "Last_SQL_Errno")).value_or(0))};
     if (contains(*position, to)) break;
-    if (!status->text(0, "Relay_Log_File").ends_with(relay_log)) return Applied{*position, "it was ignored"};
+    if (!status->text(0, "Relay_Log_File").ends_with(relay_log))
+      return Applied{*position,
+                     fmt::format("the replay has ended at {} instead of {}", to_string(*position), to_string(to))};
   }
   for (const Phrase each : {Phrase::stop_applier, Phrase::forget_replication})
     if (const auto done = session.run(each, deadline); !done) return done.error();
