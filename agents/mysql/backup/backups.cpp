@@ -493,8 +493,10 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
   const auto applied = as_user(server_user_, apply, {side->session.connection().descriptor()});
   if (!applied) return applied.error();
   if (applied->refusal.empty()) return side;
-  // No backup has the temporary tables of open sessions. The archive before it may create them.
-  const RestoreTarget before{.up_to = position_of(backup.state), .older_than = backup.path};
+  // No backup has the temporary tables of open sessions. The archive before it may create them. A replica does not log
+  // their statements, so these can lie between a backup's state and its first log: count the whole way again.
+  RestoreTarget before{.up_to = position_of(plan.state), .skipped = plan.skipped, .older_than = backup.path};
+  for (const History& each : plan.skipped) before.up_to = merged(before.up_to, each);
   plan.needs_engine = applied->lacks_engine && !is_real;
   if (applied->lacks_table && !has_begun_earlier_) {
     Backups once = *this;
@@ -503,8 +505,8 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
     if (const auto longer = once.plan(before); longer && side->stop()) {
       RestorePlan whole = plan;
       whole.backup = longer->backup;
-      whole.transactions += longer->transactions;
-      whole.log_bytes += longer->log_bytes;
+      whole.transactions = longer->transactions;
+      whole.log_bytes = longer->log_bytes;
       auto again = once.rebuild(whole, workspace, purpose);
       if (again || !whole.needs_engine) {  // otherwise the table is missing because its engine is
         plan = whole;

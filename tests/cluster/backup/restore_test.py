@@ -129,6 +129,9 @@ class WithoutRecord(RestoreCase):
 
 class TemporaryTable(RestoreCase):
     def test_the_backup_before_has_a_temporary_table(self):
+        """Without the canary, the replica's log ends before the statements on that table."""
+        self.pair.at("n1", "systole", "config", "set", "db.canary=false", "--yes")
+        self.await_pair()
         self.systole("n2", "backup", "--to", DIR)
         self.sql("n1", "CREATE TABLE demo.kept (id INT PRIMARY KEY)")
         session = self.pair.background(
