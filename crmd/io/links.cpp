@@ -157,9 +157,9 @@ Result<void> attach_socket(udp::socket& socket, const LinkSetup& setup, const Li
 }  // namespace
 
 /// The descriptor stays the same, because the pulse uses it.
-Result<void> Links::attach(Link& link) {
+Result<LinkPlace> Links::attach(Link& link) {
   const auto place = place_of(link.setup);
-  if (!place || link.attached == *place) return place ? Result<void>() : place.error();
+  if (!place || link.attached == *place) return place;
   if (const auto before = std::exchange(link.attached, std::nullopt)) leave_group(link.socket, *before);
   auto done = attach_socket(link.socket, link.setup, *place);
   if (!done && done.error().code == Errc::permission) {  // a witness may choose a socket's interface only once
@@ -170,16 +170,14 @@ Result<void> Links::attach(Link& link) {
     if (done && ::dup3(next->native_handle(), link.socket.native_handle(), O_CLOEXEC) < 0)
       done = errno_error("cannot replace the socket of a link");
   }
-  if (done) link.attached = *place;
-  return done;
+  if (!done) return done.error();
+  link.attached = *place;
+  return place;
 }
 
 Links::Places Links::attach() {
   Places all;
-  for (const auto& link : links_) {
-    const auto done = attach(*link);
-    all.push_back(done ? Result<LinkPlace>(*link->attached) : done.error());
-  }
+  for (const auto& link : links_) all.push_back(attach(*link));
   return all;
 }
 

@@ -93,7 +93,7 @@ class Links {
   void pulse();
   bool wait();
   void arm(Time now);
-  Result<void> attach(Link& link);
+  Result<LinkPlace> attach(Link& link);
   void refuse_strangers();
   void receive_all(std::size_t link);
   void receive(std::size_t link, std::string_view datagram);

@@ -41,9 +41,10 @@ class KeptSockets {
 
 /// Gives systemd a copy of a bound socket for the next run of this service. Giving the same socket twice has no effect.
 void keep_socket(int socket);
-void forget_socket(int socket);
 /// The same for a listening socket, which replaces the copy with this name. -1 only removes that copy.
 void keep_listener(int socket, std::string_view name);
+/// Has systemd close the copy that keep_socket() gave it.
+void forget_socket(int socket);
 
 /// Lets the sockets survive an exec, and names them in the environment. Undo it if the exec fails.
 void hand_over(const std::vector<int>& sockets);

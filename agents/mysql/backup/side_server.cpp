@@ -85,16 +85,14 @@ Result<SideServer::Applied> SideServer::apply_log(const History& from, const His
     const auto position = parse_history(text->value());
     if (!position || deadline.over()) return Error{Errc::timeout, "the archive was not applied in time"};
     const bool has_stopped = status->text(0, dialect[Phrase::applier_runs]) != "Yes";
+    const unsigned number = parse_int<unsigned>(status->text(0, "Last_SQL_Errno")).value_or(0);
     // MySQL has refused a DATA DIRECTORY. This mode is not the default, because new routines would store it.
-    if (has_stopped && status->text(0, "Last_SQL_Errno") == "3121" && !std::exchange(ignores_folders, true) &&
+    if (has_stopped && number == 3121 && !std::exchange(ignores_folders, true) &&
         session.run("SET GLOBAL sql_mode = NO_DIR_IN_CREATE", deadline) && session.run(Phrase::start_applier, deadline))
       continue;
     if (const std::string error = status->text(0, "Last_SQL_Error"); has_stopped)
-      return Applied{*position,
-                     fmt::format("error {}: {}", status->text(0, "Last_SQL_Errno"),
-                                 utf8_prefix(applier_error_in_words(error), 300)),
-                     status->text(0, "Last_SQL_Errno") == "1146",
-                     is_turned_off(parse_int<unsigned>(status->text(0, "Last_SQL_Errno")).value_or(0))};
+      return Applied{*position, fmt::format("error {}: {}", number, utf8_prefix(applier_error_in_words(error), 300)),
+                     number == 1146, is_turned_off(number)};
     if (contains(*position, to)) break;
     if (!status->text(0, "Relay_Log_File").ends_with(relay_log))
       return Applied{*position,

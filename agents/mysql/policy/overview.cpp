@@ -158,8 +158,7 @@ Result<std::string> meaning_of_reseed(const Overview& view, const std::string& n
   return fmt::format(
       "The cluster has not asked for a new copy on {0}. This command replaces its database by a copy of the one on "
       "{1}. Until the copy is complete, new writes are on {1} alone. Unless the cluster begins a copy by itself first, "
-      "the old database is kept beside the new one, in a "
-      "directory that ends in '.systole-old'.",
+      "the old database is kept beside the new one, in a directory that ends in '.systole-old'.",
       replica, view.record.primary);
 }
 

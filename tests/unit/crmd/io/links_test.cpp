@@ -289,7 +289,7 @@ TEST_F(LinksTest, a_port_in_use_is_reported_with_an_ss_hint) {
 }
 
 TEST_F(LinksTest, follow_a_new_interface_even_without_rights) {
-  if (::geteuid() != 0) GTEST_SKIP() << "only root may make a network";
+  if (::geteuid() != 0) GTEST_SKIP() << "needs root, to create a network namespace and its interfaces";
   std::thread([this] {
     ASSERT_EQ(::unshare(CLONE_NEWNET), 0);
     const char* const create = "ip link add ring type veth && ip link set ring up && ip addr add 10.9.0.1/24 dev ring";
