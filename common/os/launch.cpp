@@ -108,9 +108,10 @@ Result<ProcessUser> user_by_name(const std::string& name) {
   if (found == nullptr) return Error{Errc::not_found, fmt::format("user '{}' does not exist", name)};
   ProcessUser user{.user = found->pw_uid, .group = found->pw_gid, .groups = std::vector<gid_t>(64)};
   int count = static_cast<int>(user.groups.size());
-  if (::getgrouplist(name.c_str(), user.group, user.groups.data(), &count) < 0) {
-    user.groups = {user.group};
-    return user;
+  while (::getgrouplist(name.c_str(), user.group, user.groups.data(), &count) < 0) {  // it then sets the needed count
+    if (std::cmp_less_equal(count, user.groups.size()))
+      return Error{Errc::io, fmt::format("cannot read the groups of user '{}'", name)};
+    user.groups.resize(static_cast<std::size_t>(count));
   }
   user.groups.resize(static_cast<std::size_t>(count));
   return user;

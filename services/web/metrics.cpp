@@ -9,6 +9,7 @@
 #include "common/base/text.hpp"
 #include "health/outages.hpp"
 #include "health/status.hpp"
+#include "services/web/load.hpp"
 
 namespace systole::web {
 namespace {
@@ -64,6 +65,10 @@ void add_cluster(const health::StatusView& view, Gauges& to) {
     state(node.unclean, "unclean");
     state(node.info.name == view.cluster.leader, "dc");
   }
+  to.set("ha_cluster_corosync_quorate", "Whether the cluster is quorate", view.cluster.quorate ? 1 : 0);
+}
+
+void add_resources(const health::StatusView& view, Gauges& to) {
   for (const health::ResourceView& resource : view.resources)
     for (const health::InstanceView& instance : resource.instances) {
       to.set("ha_cluster_pacemaker_resources",
@@ -80,7 +85,6 @@ void add_cluster(const health::StatusView& view, Gauges& to) {
              instance.fail_count == "INFINITY" ? 1'000'000 : parse_int<int>(instance.fail_count).value_or(0),
              {{"node", instance.node}, {"resource", resource.id}});
     }
-  to.set("ha_cluster_corosync_quorate", "Whether the cluster is quorate", view.cluster.quorate ? 1 : 0);
 }
 
 void add_databases(const health::Situation& situation, Gauges& to) {
@@ -92,9 +96,9 @@ void add_databases(const health::Situation& situation, Gauges& to) {
              labels);
       to.set("systole_database_in_sync", "1: this replica has every acknowledged write", facts.record.in_sync == node,
              labels);
-      if (report.kind == Kind::replica)
-        to.set("systole_database_lag_seconds", "How far this replica is behind",
-               static_cast<double>(mysql::lag_of(facts, node)), labels);
+      if (const auto lag = known_lag_s(report))
+        to.set("systole_database_lag_seconds", "How far this replica is behind; absent if that is unknown",
+               static_cast<double>(*lag), labels);
       if (report.kind == Kind::primary)
         to.set("systole_database_writes_wait", "1: commits wait for a replica that does not acknowledge them",
                report.stalled, labels);
@@ -161,7 +165,10 @@ std::string metrics_text(const health::Situation& situation, const std::vector<w
   all.set("systole_lease_seconds", "How long resources may run on this node if its lease is not renewed",
           static_cast<double>(situation.cluster.lease_ms) / 1000);
   add_cluster(view, all);
-  add_databases(situation, all);
+  if (!view.knows_only_itself()) {  // otherwise the roles may have changed long ago
+    add_resources(view, all);
+    add_databases(situation, all);
+  }
   for (const auto& [resource, facts] : situation.databases) {
     const auto found = std::ranges::find(view.databases, resource, &health::DatabaseView::resource);
     all.set("systole_database_copies", "Usable copies with every acknowledged write; 0 without a working primary",

@@ -15,6 +15,7 @@
 namespace systole::web {
 namespace {
 
+constexpr const char* token_header = "x-systole";
 constexpr auto refusal_delay = std::chrono::seconds(2);
 constexpr auto metrics_timeout = std::chrono::minutes(1);
 constexpr auto sweep_every = std::chrono::minutes(1);
@@ -27,26 +28,10 @@ std::string new_token() {
   return text.data();
 }
 
-std::string cookie(const std::string& token) {
-  return fmt::format("{}={}; Path=/; Secure; HttpOnly; SameSite=Strict{}", cookie_name, token,
-                     token.empty() ? "; Max-Age=0" : "");
-}
-
 /// Returns a stranger's text in quotes and in printable ASCII.
 std::string quoted_name(const std::string& name) {
   constexpr std::size_t bytes_max = 64;
   return Json(name.substr(0, bytes_max)).dump(-1, ' ', true, Json::error_handler_t::replace);
-}
-
-/// Returns the session's token from a Cookie header.
-std::string token_in(std::string_view cookies) {
-  const std::string name = fmt::format("{}=", cookie_name);
-  for (const std::string& part : split(cookies, ';')) {
-    std::string_view one = part;
-    one.remove_prefix(std::min(one.find_first_not_of(' '), one.size()));
-    if (one.starts_with(name)) return std::string(one.substr(name.size()));
-  }
-  return "";
 }
 
 /// A browser is sent to the https address. A load balancer would take that for a passed check.
@@ -86,7 +71,7 @@ void Site::begin() {
 }
 
 void Site::answer(const Request& request, const Receiver& receiver) {
-  const std::string path = request.path(), token = token_in(request.header("cookie"));
+  const std::string path = request.path(), token = request.header(token_header);
   const bool is_check = files_.empty();
   if (request.lacks_tls) return receiver(demand_tls(request, !is_check));
   if (is_check) return answer_check(request, receiver);
@@ -95,7 +80,7 @@ void Site::answer(const Request& request, const Receiver& receiver) {
     return receiver(reads ? file->second : response_of(refusal(405, "only GET is allowed")));
   if (path == "/metrics" && reads) return ask_metrics(request, receiver);
   if (!path.starts_with("/api/")) return receiver(response_of(refusal(404, "there is no such page")));
-  if (!request.headers.contains("x-systole"))
+  if (!request.headers.contains(token_header))
     return receiver(response_of(refusal(403, "the header X-Systole is missing")));
   const bool is_plot = path == "/api/history" || path == "/api/recent";
   if (reads != (path == "/api/state" || is_plot))
@@ -106,7 +91,7 @@ void Site::answer(const Request& request, const Receiver& receiver) {
     return receiver(response_of(refusal(401, "you are not logged in")));
   if (path == "/api/logout") {
     log_out(token);
-    return receiver({.body = "{}", .headers = {{"Set-Cookie", cookie("")}}});
+    return receiver({.body = "{}"});
   }
   session->second.used = boot_time();
   if (is_plot) return ask_metrics(request, receiver);
@@ -115,7 +100,7 @@ void Site::answer(const Request& request, const Receiver& receiver) {
 }
 
 void Site::log_in(const Request& request, const Receiver& receiver) {
-  log_out(token_in(request.header("cookie")));
+  log_out(request.header(token_header));
   const Json body = parse_body(request.body);
   Login login{text_in(body, "user"), text_in(body, "password"), request.address, receiver};
   if (logins_.contains(login.address))
@@ -169,9 +154,7 @@ void Site::check(const Login& login) {
     const std::string token = new_token();
     make_room_for(user);
     sessions_[token] = {.worker = worker, .user = user, .began = boot_time(), .used = boot_time()};
-    Response response = response_of(std::move(reply));
-    response.headers["Set-Cookie"] = cookie(token);
-    receiver(std::move(response));
+    receiver({.body = Json{{"token", token}}.dump()});
   });
 }
 

@@ -3,8 +3,8 @@
 // logged in, or with the metrics. A server without a page answers only health checks, and only it does: they need no
 // login.
 //
-// A stranger's page cannot use a user's session: the cookie is sent to no request from elsewhere (SameSite=Strict), and
-// every request to /api/ needs a header that other pages cannot send.
+// A login returns the session's token, and every request to /api/ has it in the header X-Systole, which other pages
+// cannot send. There is no cookie, because a browser would send that to every port of this host.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -46,9 +46,6 @@ class LoginLimits {
   std::deque<std::pair<Time, Source>> failures_;  // the oldest first
   std::deque<Source> known_;                      // have logged in
 };
-
-/// The name of the session's cookie. Browsers accept this prefix only from the same host, over TLS.
-inline constexpr std::string_view cookie_name = "__Host-systole";
 
 class Site {
  public:

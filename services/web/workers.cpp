@@ -168,7 +168,7 @@ void serve_user(const Fd& server) {
   const auto refuse = [&](std::string_view why) { write_frame(server.get(), reply_text(refusal(403, why))); };
   if (!user) return refuse(user.error().what);
   if (!become_user(*user)) return refuse("this server cannot work as that user");
-  if (!write_frame(server.get(), reply_text({200, printed({{"user", name}}, Layout::one_line)}))) return;
+  if (!write_frame(server.get(), reply_text({200, "{}"}))) return;
   SocketLink daemon;
   daemon.set_timeout(daemon_timeout);
   Answers answers(daemon, name);

@@ -65,16 +65,16 @@ class PageCluster(Cluster):
 
 
 class Browser:
-    """Sends requests to one node, and keeps the cookie."""
+    """Sends requests to one node, and keeps the token."""
 
     def __init__(self, cluster, node):
         self.cluster, self.address = cluster, f"{cluster.rig.address(node)}:{PORT}"
-        self.cookie = ""
+        self.token = "none"
 
-    def send(self, path, body=None, headers=("X-Systole: 1",), scheme="https", options=()):
+    def send(self, path, body=None, headers=None, scheme="https", options=()):
         """Returns the status, the headers (in lower case) and the text."""
         words = ["curl", "-sk", "-i", "--max-time", "60", *options]
-        for header in (*headers, *([f"Cookie: {self.cookie}"] if self.cookie else [])):
+        for header in [f"X-Systole: {self.token}"] if headers is None else headers:
             words += ["-H", header]
         if body is not None:
             words += ["-H", "Content-Type: application/json", "--data-binary", json.dumps(body)]
@@ -86,9 +86,9 @@ class Browser:
         return int(first.split()[1]) if first else 0, found, text
 
     def log_in(self, user, password=PASSWORD):
-        status, headers, text = self.send("/api/login", {"user": user, "password": password})
+        status, _, text = self.send("/api/login", {"user": user, "password": password})
         if status == 200:
-            self.cookie = headers["set-cookie"].partition(";")[0]
+            self.token = json.loads(text)["token"]
         return status, json.loads(text) if text else {}
 
     def ask(self, path, body=None):

@@ -168,7 +168,7 @@ export class Refusal extends Error {
 async function request<T>(path: string, timeoutMs: number, body?: object): Promise<T> {
   const abort = new AbortController();
   const timer = setTimeout(() => abort.abort(), timeoutMs);
-  const headers: Record<string, string> = {"X-Systole": "1"};
+  const headers: Record<string, string> = {"X-Systole": sessionStorage.getItem("token") ?? "none"};
   if (body) headers["Content-Type"] = "application/json";
   try {
     const response = await fetch(path, {
@@ -186,7 +186,11 @@ async function request<T>(path: string, timeoutMs: number, body?: object): Promi
   }
 }
 
-export const login = (user: string, password: string) => request<object>("/api/login", 15_000, {user, password});
+export async function login(user: string, password: string): Promise<void> {
+  const {token} = await request<{token: string}>("/api/login", 15_000, {user, password});
+  sessionStorage.setItem("token", token);
+}
+
 export const logout = () => request<object>("/api/logout", 5_000, {});
 export const getState = () => request<State>("/api/state", 8_000);
 export const getWeek = () => request<History>("/api/history", 20_000);

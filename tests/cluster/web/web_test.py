@@ -61,7 +61,7 @@ class WebTest(unittest.TestCase):
 
     def browser(self, node="n1", user="ann"):
         browser = Browser(self.cluster, node)
-        self.assertEqual(browser.log_in(user), (200, {"user": user}))
+        self.assertEqual(browser.log_in(user)[0], 200)
         return browser
 
     def setUp(self):
@@ -141,18 +141,23 @@ class WebTest(unittest.TestCase):
         self.assertEqual(browser.send("/api/act", {"action": "standby", "node": "n1", "really": True}, headers=())[0],
                          403)
         _, headers, _ = Browser(self.cluster, "n1").send("/api/login", {"user": "ann", "password": "correct horse"})
-        for rule in ("Secure", "HttpOnly", "SameSite=Strict", "__Host-"):
-            self.assertIn(rule, headers["set-cookie"])
+        self.assertNotIn("set-cookie", headers, "every other port of the host would receive it")
         _, headers, _ = browser.send("/")
         self.assertIn("frame-ancestors 'none'", headers["content-security-policy"])
 
     def test_a_session_ends_with_the_logout(self):
         browser = self.browser()
-        before = browser.cookie
+        before = browser.token
         self.assertEqual(browser.log_in("ann")[0], 200)
-        self.assertNotEqual(browser.cookie, before, "a login gets a new token")
+        self.assertNotEqual(browser.token, before, "a login gets a new token")
         self.assertEqual(browser.send("/api/logout", {})[0], 200)
         self.assertEqual(browser.ask("/api/state")[0], 401)
+
+    def test_a_user_with_many_groups_logs_in(self):
+        groups = [f"team{i}" for i in range(70)]
+        self.cluster.at("n1", "sh", "-c", "for each in $0; do groupadd $each; done", " ".join(groups))
+        self.cluster.add_user("n1", "joiner", "-G", ",".join([*groups, "haclient"]))
+        self.assertEqual(self.browser(user="joiner").ask("/api/state")[0], 200)
 
     def test_http_leads_to_https(self):
         browser = Browser(self.cluster, "n1")

@@ -25,6 +25,26 @@ TEST(Metrics, show_nodes_resources_and_databases) {
     EXPECT_NE(text.find(line), std::string::npos) << line << text;
 }
 
+TEST(Metrics, leave_out_the_roles_that_a_node_cannot_know) {
+  tools::test::Shop shop;
+  shop.record("n2");
+  shop.daemon.cluster.leader.clear();
+  const std::string text = metrics_text(control::gather_situation(shop.daemon).value(), {});
+  EXPECT_TRUE(text.contains("systole_health -1\n")) << text;
+  for (const char* const gauge : {"ha_cluster_pacemaker_resources", "systole_database_primary", "_in_sync"})
+    EXPECT_FALSE(text.contains(gauge)) << text;
+}
+
+TEST(Metrics, have_no_lag_for_a_replica_that_receives_nothing) {
+  tools::test::Shop shop;
+  shop.record("n2");
+  auto situation = control::gather_situation(shop.daemon).value();
+  for (const bool streams : {true, false}) {
+    situation.databases.at("db").reports.at("n2").streams = streams;
+    EXPECT_EQ(metrics_text(situation, {}).contains("systole_database_lag_seconds"), streams);
+  }
+}
+
 TEST(Metrics, describe_each_gauge_once) {
   tools::test::Shop shop;
   std::vector<wire::ChronicleEntry> entries;

@@ -43,18 +43,11 @@ class SiteTest : public testing::Test {
                              .target = "/api/login",
                              .body = Json{{"user", user}, {"password", password}}.dump(),
                              .headers = {{"x-systole", ""}}});
-    const std::size_t begin = response.headers["Set-Cookie"].find('=') + 1;
-    return response.status == 200
-               ? response.headers["Set-Cookie"].substr(begin, response.headers["Set-Cookie"].find(';') - begin)
-               : "";
+    return response.status == 200 ? text_in(parse_body(response.body), "token") : "";
   }
   unsigned status(const std::string& token, const std::string& method = "GET", const std::string& path = "/api/state",
                   bool of_page = true, const std::string& body = "") {
-    return ask({method,
-                path,
-                body,
-                {{"cookie", fmt::format("{}={}", cookie_name, token)}, {of_page ? "x-systole" : "other", ""}}})
-        .status;
+    return ask({method, path, body, {{of_page ? "x-systole" : "cookie", token}}}).status;
   }
 
   SupervisorProcess supervisor_{serve};
@@ -84,11 +77,8 @@ TEST_F(SiteTest, refuses_requests_that_another_page_could_send) {
 
 TEST_F(SiteTest, a_new_login_replaces_the_old_session) {
   const std::string token = log_in();
-  Response again = ask({.method = "POST",
-                        .target = "/api/login",
-                        .body = "{}",
-                        .headers = {{"x-systole", ""}, {"cookie", fmt::format("{}={}", cookie_name, token)}}});
-  EXPECT_EQ(again.headers["Set-Cookie"].find(token), std::string::npos);
+  Response again = ask({.method = "POST", .target = "/api/login", .body = "{}", .headers = {{"x-systole", token}}});
+  EXPECT_EQ(again.body.find(token), std::string::npos);
   EXPECT_EQ(status(token), 401U);
 }
 
