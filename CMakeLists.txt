@@ -28,10 +28,10 @@ include(cmake/systole.cmake)
 include(cmake/libraries.cmake)
 include(cmake/precompiled.cmake)
 
-set(folders common/base common/log common/multicall common/net common/os common/tls agents/kit agents/mysql agents/ocf agents/lsb docs)
+set(folders common/base common/client common/config common/log common/multicall common/net common/os common/tls common/wire cib/model
+            agents/kit agents/mysql agents/ocf agents/lsb docs)
 if(SYSTOLE_MANAGER)
-  list(APPEND folders
-       common/bzip2 common/client common/config common/invite common/pattern common/wire cib/model cib/xml cib/store
+  list(APPEND folders common/bzip2 common/invite common/pattern cib/xml cib/store
        crmd/membership crmd/cib_sync crmd/attributes crmd/chronicle crmd/executor crmd/fencer crmd/scheduler crmd/controller
        guardian/core guardian/process crmd/io crmd/main agents/systemd health services compat tools system)
   install(DIRECTORY docs/examples DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -10,3 +10,7 @@ add_computing_test(clang_tidy 14400 ${CMAKE_CURRENT_SOURCE_DIR}/clang_checks.py 
 if(NOT CMAKE_UNITY_BUILD OR NOT CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   set_tests_properties(includes clang_tidy PROPERTIES DISABLED ON)
 endif()
+# Without the manager, a library that the agents use could be missing. A whole build would take too long.
+add_test(NAME agents_alone COMMAND ${CMAKE_COMMAND} --fresh -S ${PROJECT_SOURCE_DIR} -B ${CMAKE_CURRENT_BINARY_DIR}/agents_alone
+  -G ${CMAKE_GENERATOR} -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} -DSYSTOLE_MANAGER=OFF -DCMAKE_LINK_LIBRARIES_ONLY_TARGETS=ON)
+set_tests_properties(agents_alone PROPERTIES TIMEOUT 300)
