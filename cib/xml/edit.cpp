@@ -87,6 +87,16 @@ Error no_match(const Change& request, const xmlNode* fragment = nullptr) {
   return {Errc::not_found, fmt::format("{} has no {}", describe(request), label(fragment))};
 }
 
+/// With a namespace, an element would be valid and unchanged for the ACLs, but no XPath would find it.
+bool is_plain(const xmlNode* element) {
+  if (element->ns != nullptr) return false;
+  for (const xmlAttr* each = element->properties; each != nullptr; each = each->next)
+    if (each->ns != nullptr) return false;
+  for (const xmlNode* each = element->children; each != nullptr; each = each->next)
+    if (each->type == XML_PI_NODE || (is_element(each) && !is_plain(each))) return false;
+  return true;
+}
+
 class Editor {
  public:
   Editor(Tree& tree, const Change& request) : tree_(tree), request_(request) {}
@@ -119,7 +129,12 @@ class Editor {
     auto fragment = parse(request_.xml, limits::message_bytes_max,
                           request_.kind == ChangeKind::patch ? "the patch" : "the given XML");
     if (!fragment) return fragment.error();
-    return (this->*edit)(root_of(*fragment));
+    xmlNode* given = root_of(*fragment);
+    if (!is_plain(given)) return Error{Errc::schema, "a CIB has no XML namespaces or processing instructions"};
+    if (is_element(given, "cib") && request_.xpath.empty() && is_section_name(request_.scope))
+      given = section(given, request_.scope, false);
+    if (given == nullptr) return Error{Errc::not_found, fmt::format("the given CIB has no {}", request_.scope)};
+    return (this->*edit)(given);
   }
 
   bool names_no_section() const { return request_.xpath.empty() && !is_section_name(request_.scope); }

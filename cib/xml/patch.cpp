@@ -18,6 +18,22 @@ namespace {
 
 constexpr const char* version_names[] = {"admin_epoch", "epoch", "num_updates"};
 
+/// Accepts only /tag and /tag[@id='…'] as steps. Any other XPath could ask for values that ACLs hide.
+bool is_simple_path(std::string_view path) {
+  constexpr std::string_view of_tag = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-", id = "[@id=";
+  while (path.starts_with('/')) {
+    const std::size_t end = std::min(path.find_first_not_of(of_tag, 1), path.size());
+    if (end == 1) return false;
+    path.remove_prefix(end);
+    if (!path.starts_with(id)) continue;
+    path.remove_prefix(id.size());
+    const std::size_t quote = path.starts_with('\'') || path.starts_with('"') ? path.find(path.front(), 1) : path.npos;
+    if (quote == path.npos || !path.substr(quote + 1).starts_with(']')) return false;
+    path.remove_prefix(quote + 2);
+  }
+  return path.empty();
+}
+
 std::vector<xmlNode*> all_children(const xmlNode* parent) {
   std::vector<xmlNode*> found;
   for (xmlNode* node = parent->children; node != nullptr; node = node->next) found.push_back(node);
@@ -223,6 +239,7 @@ class Applier {
   Result<void> first_pass(xmlNode* change) {
     const std::string operation = text_of(change, "operation");
     const auto position = parse_int<std::int64_t>(text_of(change, "position")).value_or(-1);
+    if (!is_simple_path(text_of(change, "path"))) return unfit(change, "its path may have only tags and ids");
     auto target = find(text_of(change, "path"), position);
     if (!target) return target.error();
     if (operation == "delete") {
@@ -268,7 +285,8 @@ class Applier {
     if (list == nullptr) return unfit(change, "there is no <change-list>");
     for (const xmlNode* one : elements(list, "change-attr")) {
       const std::string name = text_of(one, "name"), operation = text_of(one, "operation");
-      if (name.empty() || xmlValidateNCName(reinterpret_cast<const xmlChar*>(name.c_str()), 0) != 0) {
+      if (name.empty() || name == "xmlns" ||
+          xmlValidateNCName(reinterpret_cast<const xmlChar*>(name.c_str()), 0) != 0) {
         return unfit(change, fmt::format("'{}' is not a valid attribute name", name));
       }
       if (operation == "set") {

@@ -263,7 +263,8 @@ TEST_F(CibChange, a_versioned_patch_applies_only_to_its_source_version) {
     return fmt::format(R"(<diff format="2"><version><source admin_epoch="0" {}/><target admin_epoch="0" {}/></version>
         <change operation="modify" path="/cib"><change-list><change-attr name="epoch" operation="set"
       value="8"/></change-list>
-        <change-result/></change><change operation="delete" path="//primitive[@id='d2']"/></diff>)",
+        <change-result/></change><change operation="delete"
+        path="/cib/configuration/resources/primitive[@id='d2']"/></diff>)",
                        source, target);
   };
   const char* const current = R"(epoch="5" num_updates="3")";
@@ -355,6 +356,34 @@ TEST(CibAccess, an_xpath_does_not_leak_hidden_values) {
     }
     EXPECT_EQ(answers.front(), answers.back());
   }
+  for (const char* const guess : {"s", "x"}) {
+    const std::string patch =
+        fmt::format(R"(<diff format="2"><change operation="modify" path="/cib[//nvpair[starts-with(@value,'{}')]]">)"
+                    "<change-list/></change></diff>",
+                    guess);
+    EXPECT_FALSE(apply_as({"ann"}, cib, {}, {}, {.kind = ChangeKind::patch, .xml = patch}, sunday)) << guess;
+  }
+}
+
+TEST_F(CibChange, cannot_hide_an_element_from_xpath) {
+  for (const char* const xml :
+       {R"(<node xmlns="urn:x" id="9" uname="n9"/>)", R"(<node id="9" uname="n9"><?x y?></node>)",
+        R"(<node xmlns:a="urn:x" id="9" a:uname="n9"/>)"})
+    EXPECT_EQ(failure({.kind = ChangeKind::create, .scope = "nodes", .xml = xml}), Errc::schema) << xml;
+  failure({.kind = ChangeKind::patch,
+           .xml = R"(<diff format="2"><change operation="modify" path="/cib"><change-list>)"
+                  R"(<change-attr name="xmlns" operation="set" value="urn:x"/></change-list></change></diff>)"});
+}
+
+TEST_F(CibChange, takes_only_the_named_section_from_a_whole_cib) {
+  const Configuration before = good(parse_configuration(document_));
+  const Configuration after =
+      now(done({.kind = ChangeKind::replace,
+                .scope = "constraints",
+                .xml = R"(<cib admin_epoch="9" epoch="1" num_updates="0"><configuration>)"
+                       "<crm_config/><nodes/><resources/><constraints/></configuration></cib>"}));
+  EXPECT_EQ(after.resources.size(), before.resources.size());
+  EXPECT_FALSE(after.resources.empty());
 }
 
 std::string with_acl(std::string_view permissions, const std::string& more = {}) {
