@@ -33,6 +33,19 @@ bool same_subject(const ChronicleEntry& a, const ChronicleEntry& b) {
   return !a.resource.empty() || a.why == b.why;
 }
 
+/// Returns the entry that ends the state which this one begins, or the reverse.
+std::optional<std::size_t> other_end(const std::vector<ChronicleEntry>& entries, std::size_t at) {
+  const ChronicleEntry& entry = entries[at];
+  for (const State& state : states) {
+    if (entry.what != state.begins && entry.what != state.ends) continue;
+    const bool begins = entry.what == state.begins;
+    for (std::size_t i = at; begins ? ++i < entries.size() : i-- > 0;)
+      if ((entries[i].what == state.begins || entries[i].what == state.ends) && same_subject(entries[i], entry))
+        return entries[i].what == entry.what ? std::nullopt : std::optional(i);
+  }
+  return std::nullopt;
+}
+
 /// The texts may come from an agent or a user. They are shown in terminals and on one line.
 void tidy(ChronicleEntry& entry) {
   for (std::string* const text : {&entry.by, &entry.node, &entry.resource, &entry.operation, &entry.why})
@@ -136,8 +149,11 @@ void Chronicle::drop_surplus() {
     std::vector<bool> drops(entries_.size());
     std::size_t left = std::min(surplus, most->second - many), seen = 0;
     for (std::size_t i = 0; i < entries_.size() && left > 0; ++i) {
-      drops[i] = kind_of(entries_[i]) == most->first && seen++ > 0;
-      left -= drops[i];
+      if (kind_of(entries_[i]) != most->first || seen++ == 0) continue;
+      drops[i] = true;
+      --left;
+      // Otherwise a state would seem to have lasted until the next one ended.
+      if (const auto other = other_end(entries_, i)) drops[*other] = true;
     }
     std::size_t at = 0;
     std::erase_if(entries_, [&](const ChronicleEntry&) { return drops[at++]; });

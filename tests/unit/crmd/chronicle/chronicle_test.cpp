@@ -117,6 +117,20 @@ TEST(Chronicle, keeps_old_stories_when_something_fails_again_and_again) {
   EXPECT_EQ(chronicle.entries().back().at_ms, 1 + 3 * int(entries_max));
 }
 
+TEST(Chronicle, never_keeps_an_outage_without_its_end) {
+  Chronicle chronicle(1, "n1", {});
+  for (int i = 1; i < 2 * int(entries_max); ++i) {
+    chronicle.write({.at_ms = 100 * i, .what = Happened::out_of_service, .resource = "r"});
+    chronicle.write(
+        {.at_ms = 100 * i + 5, .what = Happened::in_service, .node = i % 3 == 0 ? "n2" : "n1", .resource = "r"});
+  }
+  const auto& all = chronicle.entries();
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const bool begins = all[i].what == Happened::out_of_service;
+    ASSERT_EQ(all.at(begins ? i + 1 : i - 1).at_ms, all[i].at_ms + (begins ? 5 : -5));
+  }
+}
+
 TEST(Chronicle, drops_the_oldest_entry_when_full_of_distinct_entries) {
   Chronicle chronicle(1, "n1", {});
   for (int i = 0; i <= int(entries_max); ++i) chronicle.write(lost(i, std::to_string(i % 1000)));
