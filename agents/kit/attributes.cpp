@@ -157,10 +157,9 @@ Result<std::map<std::string, std::string>> Attributes::everywhere(const std::str
   return values_by_host(ran->out);
 }
 
-Result<void> Attributes::set_dampened(const std::string& name, const std::string& value, const Dampening& dampening,
+Result<void> Attributes::set_dampened(const std::string& name, const std::string& value, const std::string& delay,
                                       Time deadline) const {
-  const char* const how = dampening.kind == Dampening::Kind::replaced ? "-B" : "-v";
-  return run({"attrd_updater", "-n", name, how, value, "-d", dampening.delay}, deadline);
+  return run({"attrd_updater", "-n", name, "-B", value, "-d", delay}, deadline);
 }
 
 Result<void> Attributes::delete_dampened(const std::string& name, const std::string& delay, Time deadline) const {

@@ -15,16 +15,6 @@
 
 namespace systole::agents {
 
-/// How long a manager waits for further changes of an attribute before it acts on them.
-struct Dampening {
-  enum class Kind {
-    as_it_was,  // an existing attribute keeps its own; a new one gets `delay`
-    replaced,
-  };
-  std::string delay;  // "5s"
-  Kind kind = Kind::as_it_was;
-};
-
 class Attributes {
  public:
   /// `env` must outlive this object.
@@ -45,8 +35,9 @@ class Attributes {
   /// Returns the values of all nodes that have the attribute, by node. Errc::not_found: no node has it.
   Result<std::map<std::string, std::string>> everywhere(const std::string& name, Time deadline) const;
 
-  // Transient attributes of this node, with dampening.
-  Result<void> set_dampened(const std::string& name, const std::string& value, const Dampening& dampening,
+  // Transient attributes of this node, with dampening: the manager waits for `delay`, such as "5s", before it acts on
+  // a change. It is set each time, because a manager that restarts forgets it.
+  Result<void> set_dampened(const std::string& name, const std::string& value, const std::string& delay,
                             Time deadline) const;
   Result<void> delete_dampened(const std::string& name, const std::string& delay, Time deadline) const;
 

@@ -61,6 +61,10 @@ class Attributes {
   /// name. Errc::too_big: the value, or all attributes of the node together, exceed the limit.
   Result<std::optional<std::string>> apply(const Change& change);
 
+  /// Every node needs it, because it may become the leader.
+  void keep_dampening(const Change& change) {
+    if (change.dampening) dampening_[change.name] = *change.dampening;
+  }
   /// Leader: schedules the write of a change, after its dampening or, without one, at once. If the same value is
   /// already waiting, it does not wait longer: many agents repeat their value at each monitor.
   void schedule_write(Now now, const Change& change);

@@ -69,7 +69,10 @@ void learn(Known& known, const Update& update) {
                    if (added.report.result.operation == "promote") known.last_promoted = {added.node};
                  },
                  [&](const HistoryForgotten& gone) { forget(known.status.nodes[gone.node], gone); },
-                 [&](const AttributeChanged& changed) { static_cast<void>(known.attributes.apply(changed.change)); },
+                 [&](const AttributeChanged& changed) {
+                   static_cast<void>(known.attributes.apply(changed.change));
+                   known.attributes.keep_dampening(changed.change);
+                 },
                  [&](const AttributeWritten& written) {
                    cib::Pairs& transient = known.status.nodes[written.node].transient;
                    const attributes::Value* value = known.attributes.find(written.node, written.name);

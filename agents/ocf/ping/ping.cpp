@@ -65,7 +65,7 @@ OcfCode code_of(const Error& error) {
 }
 
 /// Pings the hosts, sets the attribute, and logs the changes.
-OcfCode update(Call& call, const Settings& settings, Dampening::Kind dampening) {
+OcfCode update(Call& call, const Settings& settings) {
   const auto before = silent_before(settings);
   const auto answers = ask_hosts(call, settings);
   if (!answers) return call.explain(code_of(answers.error()), answers.error().what);
@@ -73,8 +73,8 @@ OcfCode update(Call& call, const Settings& settings, Dampening::Kind dampening) 
   remember_silent(call, settings, *answers, before);
   const Verdict verdict = judge(settings, static_cast<std::size_t>(std::ranges::count_if(*answers, &Answer::came)));
   const auto set = Attributes(call.environment())
-                       .set_dampened(settings.place.attribute, std::to_string(verdict.score),
-                                     {.delay = settings.place.dampening, .kind = dampening}, call.deadline());
+                       .set_dampened(settings.place.attribute, std::to_string(verdict.score), settings.place.dampening,
+                                     call.deadline());
   if (!set)
     return call.fail(code_of(set.error()), "attribute '{}' could not be set to {}: {}", settings.place.attribute,
                      verdict.score, set.error().what);
@@ -113,7 +113,7 @@ OcfCode Ping::start(Call& call) {
     if (ready) ready = write_file(settings->place.pid_file, "");
     if (!ready) return call.explain(code_of(ready.error()), ready.error().what);
   }
-  return update(call, *settings, Dampening::Kind::replaced);
+  return update(call, *settings);
 }
 
 OcfCode Ping::stop(Call& call) {
@@ -133,16 +133,14 @@ OcfCode Ping::monitor(Call& call) {
     if (!call.is_probe()) call.log().info("'{}' does not exist: not running", settings->place.pid_file);
     return OcfCode::not_running;
   }
-  return update(call, *settings, Dampening::Kind::as_it_was);
+  return update(call, *settings);
 }
 
-/// Sets the attribute again, because a monitor does not change its dampening. All other parameters, except the names of
-/// the attribute and of the file, take effect at the next monitor anyway.
 OcfCode Ping::reload(Call& call) {
   const auto settings = settings_of(call);
   if (!settings) return call.explain(OcfCode::not_configured, settings.error().what);
   if (!is_running(*settings)) return OcfCode::ok;
-  return update(call, *settings, Dampening::Kind::replaced);
+  return update(call, *settings);
 }
 
 // The agent's table. Its parameters have the names of ocf:pacemaker:ping, so that configurations can be moved over.

@@ -114,7 +114,7 @@ class Ping(unittest.TestCase):
                          self.last.stderr)
         self.assertEqual(self.calls(), ["-n net -B 300 -d 7s"])
         self.assertEqual(self.monitor(host_list=hosts, multiplier=100, dampen="7s", name="net"), 0)
-        self.assertEqual(self.calls(), ["-n net -v 300 -d 7s"])
+        self.assertEqual(self.calls(), ["-n net -B 300 -d 7s"])
         self.assertEqual(self.agent("stop", host_list=hosts, dampen="7s", name="net"), 0)
         self.assertEqual(self.calls(), ["-n net -D -d 7s"])
 
@@ -125,7 +125,7 @@ class Ping(unittest.TestCase):
         self.assertEqual(self.monitor(host_list=" ".join(silent), attempts=3, timeout="200ms"), 0)
         self.assertGreater(self.took, 0.6)
         self.assertLess(self.took, 10)  # the hosts would take 12 s one after the other
-        self.assertEqual(self.calls()[-1], "-n pingd -v 0 -d 5s")
+        self.assertEqual(self.calls()[-1], "-n pingd -B 0 -d 5s")
 
     @unittest.skipUnless(shutil.which("ping"), "ping(8) (Debian package iputils-ping) is not installed")
     def test_answers_to_others_do_not_count(self):
@@ -134,7 +134,7 @@ class Ping(unittest.TestCase):
         with subprocess.Popen(["ip", "netns", "exec", NODE, AGENT, "monitor"], env=env) as asking:
             while asking.poll() is None:  # ping(8) uses the same sequence numbers as the agent
                 must("ip", "netns", "exec", NODE, "ping", "-c3", "-i0.01", ALIVE[0])
-        self.assertEqual(self.calls()[-1], "-n pingd -v 0 -d 5s")
+        self.assertEqual(self.calls()[-1], "-n pingd -B 0 -d 5s")
 
     def test_a_host_is_asked_again_before_it_counts_as_silent(self):
         must("ip", "netns", "exec", FAR, "nft", "add table inet t; add chain inet t in { type filter hook input "
@@ -174,7 +174,7 @@ class Ping(unittest.TestCase):
         # It may take seconds until duplicate address detection on the link is complete.
         self.assertEqual(self.agent("start", host_list=f"{address}%eth0", timeout=1, attempts=8), 0)
         self.assertEqual(self.monitor(host_list=f"{address}%eth7", timeout="10ms"), 0)
-        self.assertEqual(self.calls(), ["-n pingd -B 1 -d 5s", "-n pingd -v 0 -d 5s"])
+        self.assertEqual(self.calls(), ["-n pingd -B 1 -d 5s", "-n pingd -B 0 -d 5s"])
         self.assert_one_line(f"'{address}%eth7'", "'eth7'")
 
     # --- names ---

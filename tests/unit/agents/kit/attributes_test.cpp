@@ -57,14 +57,11 @@ TEST_F(Attribute, uses_crm_master_where_the_manager_is_old) {
   EXPECT_EQ(calls(), "crm_master -l reboot -v 100\n");
 }
 
-TEST_F(Attribute, sets_dampened_values_and_replaces_the_dampening_on_request) {
+TEST_F(Attribute, sets_the_dampening_with_each_value) {
   const Attributes attributes(env_);
-  EXPECT_TRUE(attributes.set_dampened("pingd", "2", {.delay = "5s", .kind = Dampening::Kind::replaced}, soon()));
-  EXPECT_TRUE(attributes.set_dampened("pingd", "3", {.delay = "5s"}, soon()));
+  EXPECT_TRUE(attributes.set_dampened("pingd", "2", "5s", soon()));
   EXPECT_TRUE(attributes.delete_dampened("pingd", "5s", soon()));
-  EXPECT_EQ(calls(),
-            "attrd_updater -n pingd -B 2 -d 5s\nattrd_updater -n pingd -v 3 -d 5s\n"
-            "attrd_updater -n pingd -D -d 5s\n");
+  EXPECT_EQ(calls(), "attrd_updater -n pingd -B 2 -d 5s\nattrd_updater -n pingd -D -d 5s\n");
 }
 
 TEST_F(Attribute, reads_a_value_and_knows_when_there_is_none) {
