@@ -1208,11 +1208,11 @@ void Core::Impl::check_release(Now now) {
   end(now, "this node's resources keep running");
 }
 
-/// Without a leader, no other node moves the resources. After a while they are stopped here, so that none is left
-/// unmanaged.
+/// Without a leader that this node has joined, no other node moves the resources. After a while they are stopped here,
+/// so that none is left unmanaged.
 void Core::Impl::leave_alone(Now now) {
   if (released_at) return;
-  if (members.leader() && !stopping_alone) {
+  if (members.leader() && (leader || is_welcomed) && !stopping_alone) {
     leaderless_since = now.at;
     return;
   }

@@ -14,7 +14,8 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
     Disk& disk = disks_[id];
     if (sync_.kept_by(id) >= disk.behind) disk.behind_since = never;
     if (sync_.holds_head(id)) {
-      if (std::exchange(disk.timed_out, false)) {
+      disk.timed_out = false;
+      if (failed_.erase(id) > 0) {
         cover("member stores again");
         out_.note(Level::notice, fmt::format("node {} stores the configuration again", state_.name_of(id).value));
       }
@@ -26,6 +27,7 @@ void DiskWatch::on(Now now, membership::Tick /*tick*/) {
       disk.behind_since = now.at;
     } else if (!disk.timed_out && now.at >= disk.behind_since + store_timeout(id)) {
       disk.timed_out = true;
+      failed_.insert(id);
       does_not_store(id);
     }
     if (now.at >= blame_at(id, disk)) out_.add(DiskChecked{state_.name_of(id), false});

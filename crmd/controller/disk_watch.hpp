@@ -13,7 +13,7 @@ namespace systole::controller {
 
 class DiskWatch : public StateMachine<DiskWatch> {
  public:
-  /// The node has come up or was lost, so nothing is known about its disk.
+  /// The node has come up or was lost, so nothing is known about its disk but has_failed().
   struct Reset {
     NodeId node;
   };
@@ -34,7 +34,7 @@ class DiskWatch : public StateMachine<DiskWatch> {
 
   Time next_deadline() const;
   /// Returns true for a member that did not store within store_timeout(), until it has.
-  bool has_timed_out(NodeId node) const { return disks_.contains(node) && disks_.at(node).timed_out; }
+  bool has_failed(NodeId node) const { return failed_.contains(node); }
 
  private:
   friend StateMachine;
@@ -59,6 +59,7 @@ class DiskWatch : public StateMachine<DiskWatch> {
   const LeaderState& state_;
   cib_sync::CibSync& sync_;
   std::map<NodeId, Disk> disks_;
+  std::set<NodeId> failed_;
   Outbox<Effect> out_;
 };
 

@@ -47,11 +47,12 @@ bool repeats_a_failure(const cib::NodeState& node, const cib::OperationResult& r
   });
 }
 
+bool is_set(const cib::Configuration& configuration, std::string_view property) {
+  return parse_bool(cib::property(configuration, property).value_or("")).value_or(false);
+}
+
 bool shutdown_keeps_resources(const cib::Configuration& configuration) {
-  const auto is_set = [&](std::string_view name) {
-    return parse_bool(cib::property(configuration, name).value_or("")).value_or(false);
-  };
-  return is_set("maintenance-mode") && is_set(cib::shutdown_keeps_resources);
+  return is_set(configuration, "maintenance-mode") && is_set(configuration, cib::shutdown_keeps_resources);
 }
 
 }  // namespace
@@ -218,18 +219,17 @@ void Leader::on(Now now, const cib_sync::Ready& /*document*/) {
   note_promoted(active_in(now, before_term_));
   next_question_ = now.at + std::min(first_question_step * (1 + known_.resignations), first_question_max);
   chronicle_.record_takeover(now, std::exchange(before_term_, {}), heard_);
-  // A witness that does not store is not expelled, so it would get no offer later.
-  for (const auto& [peer, state] : state_.peers)
-    if (!disks_.has_timed_out(peer) || state_.is_witness(peer)) offer(now, peer);
+  for (const auto& [peer, state] : state_.peers) offer(now, peer);
   ensure_nodes_are_configured(now);
   for (const FromTool& asked : std::exchange(waiting_, {})) on(now, asked);
   reschedule("a new leader took over");
   proceed(now);
 }
 
-/// A witness makes no decisions, so nodes do not join it.
+/// A witness makes no decisions, so nodes do not join it. A node whose disk has failed must store first, even after a
+/// reboot: otherwise it would start resources, and be expelled and fenced again.
 void Leader::offer(Now now, NodeId peer) {
-  if (state_.is_witness(state_.self()) && !state_.is_witness(peer)) return;
+  if (!state_.is_witness(peer) && (state_.is_witness(state_.self()) || disks_.has_failed(peer))) return;
   state_.peers[peer].is_kept_out = keeps_out(peer);
   if (state_.peers[peer].is_kept_out) return;
   state_.peers[peer].offered = now.at;
@@ -240,7 +240,9 @@ void Leader::offer(Now now, NodeId peer) {
 void Leader::expel(Now now, NodeId id, const std::string& reason) {
   Peer& peer = state_.peers.at(id);
   const membership::Config& timing = state_.config.membership;
-  const Duration timeout = std::max(timing.deadtime + timing.takeover_delay, restarts_end_ - now.at);
+  // Without votes, the node renews its lease by itself until a heartbeat tells it not to.
+  const Duration notice = timing.mode == membership::Mode::majority ? Duration{} : timing.keepalive;
+  const Duration timeout = std::max(notice + timing.deadtime + timing.takeover_delay, restarts_end_ - now.at);
   peer.released = now.at + timeout;
   peer.empty = false;
   peer.offer = ++offers_;
@@ -265,6 +267,7 @@ void Leader::check_joins(Now now) {
   for (auto& [id, peer] : state_.peers) {
     if (peer.joined) continue;
     if (peer.released == never) {
+      if (ready_ && peer.offered == never) offer(now, id);
       if (peer.offered != never && now.at >= peer.offered + join_timeout) {
         cover("member does not join");
         expel(now, id, fmt::format("did not join within {}", to_text(join_timeout)));
@@ -274,12 +277,13 @@ void Leader::check_joins(Now now) {
     if (now.at < peer.released) continue;
     if (!std::exchange(peer.empty, true) && !state_.is_witness(id))
       reschedule(fmt::format("node {} was expelled", state_.name_of(id).value));
-    if (ready_ && !disks_.has_timed_out(id) && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
+    if (ready_ && (peer.offered == never || peer.offered < peer.released)) offer(now, id);
   }
 }
 
 void Leader::on(Now now, const NodesChanged& nodes) {
   std::erase_if(state_.unreleased, [&](const auto& node) { return !nodes.released.contains(node.first); });
+  status_.forget_removed();
   for (const membership::Member& node : state_.config.membership.nodes) {
     if (node.witness || state_.peers.contains(node.id) || state_.unreleased.contains(node.id)) continue;
     state_.unreleased[node.id] = nodes.released.at(node.id);
@@ -404,8 +408,11 @@ void Leader::on(Now now, const FromMember& said) {
     run(now, fencing_, answer->ended);
     return proceed(now);
   }
+  // A daemon that has never joined has probed nothing, so it does not know what an earlier one has left.
   if (const auto* emptied = std::get_if<Emptied>(&message);
-      emptied && emptied->term == state_.term && !state_.peers.at(from).joined && !state_.is_witness(from))
+      emptied && emptied->term == state_.term && !state_.peers.at(from).joined && !state_.is_witness(from) &&
+      (state_.peers.at(from).joined_at != Peer{}.joined_at ||
+       cib::shows_inactive(known_.status.nodes[state_.name_of(from)])))
     status_.publish(NodeChanged{state_.name_of(from), std::to_string(from.value), true, false, "pending", "down"});
   if (const auto* off = std::get_if<StoppedHere>(&message);
       off && off->term == state_.term && !state_.peers.at(from).joined) {
@@ -589,6 +596,9 @@ void Leader::configuration_committed(Now now) {
               "the stored configuration cannot be read; keeping the last valid one: " + parsed.error().what);
     return;
   }
+  if (state_.configuration && is_set(*state_.configuration, "maintenance-mode") && !is_set(*parsed, "maintenance-mode"))
+    for (const auto& [name, node] : auto(known_.status.nodes))
+      for (const auto& [resource, history] : node.history) status_.forget_if_stopped(name, resource);
   absent_.configure(*parsed);
   state_.configure(sync_.head().document, std::move(*parsed));
   chronicle_.configure(*state_.configuration);

@@ -29,7 +29,10 @@ wire::ipc::Reply clean_up(Now now, const LeaderState& state, StatusWriter& statu
   std::vector<std::string> done;
   for (const auto& [name, node] : std::map(state.known.status.nodes)) {
     if (!wanted.node.empty() && name.value != wanted.node) continue;
-    for (const ResourceId& resource : meant) status.clear_failures(now, name, resource);
+    for (const ResourceId& resource : meant) {
+      status.forget_if_stopped(name, resource);
+      status.clear_failures(now, name, resource);
+    }
     done.push_back(name.value);
   }
   return {exit_code::ok, fmt::format("Cleaned up {} on {}", wanted.resource.empty() ? "all resources" : wanted.resource,

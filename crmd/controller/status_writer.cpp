@@ -22,8 +22,8 @@ void StatusWriter::forget_removed() {
   const auto before = known_.status.nodes;
   for (const auto& [name, state] : before) {
     if (state_.id_of(name)) continue;
-    learn(known_, NodeChanged{name, state.id, false, false, "down", "down"});
-    learn(known_, NodeGone{name});
+    publish(NodeChanged{name, state.id, false, false, "down", "down"});
+    publish(NodeGone{name});
   }
 }
 
@@ -83,7 +83,6 @@ bool StatusWriter::set_attributes(Now now, const std::vector<attributes::Change>
     }
     attributes::Change absolute = wanted;
     absolute.value = *after;
-    publish(AttributeChanged{absolute});
     // Compare with the status: memory may already have the new value if a tool on this node has set it.
     const cib::Pairs& written = known_.status.nodes[wanted.node].transient;
     const auto said = written.find(wanted.name);
@@ -92,6 +91,7 @@ bool StatusWriter::set_attributes(Now now, const std::vector<attributes::Change>
       known_.attributes.cancel_write(wanted.node, wanted.name);
     else if (!wanted.is_private)
       known_.attributes.schedule_write(now, absolute);
+    publish(AttributeChanged{absolute});
   }
   return write_due_attributes(now);
 }
@@ -155,6 +155,15 @@ void StatusWriter::forget_what_is_gone(Now now, const Resources& busy) {
       forget(node, resource, false);
     }
   }
+}
+
+void StatusWriter::forget_if_stopped(const NodeName& node, const ResourceId& resource) {
+  if (!state_.has_joined(state_.id_of(node))) return;
+  const auto& all = known_.status.nodes[node].history;
+  const auto history = all.find(resource);
+  if (history == all.end() || !cib::shows_inactive(history->second) || history->second.locked_s != 0) return;
+  if (std::ranges::none_of(history->second.entries, [](const auto& entry) { return entry.second.failed(); }))
+    forget(node, resource, false);
 }
 
 void StatusWriter::forget(const NodeName& node, const ResourceId& resource, bool failures_only) {

@@ -21,6 +21,9 @@ class StatusWriter {
   void publish(Update update);
   /// Resets the status of nodes that are no longer on the list, because what was last heard of them is outdated.
   void forget_removed();
+  /// Has a stopped resource probed again, because it may have been started by hand. One that has failed or is locked
+  /// there keeps its history.
+  void forget_if_stopped(const NodeName& node, const ResourceId& resource);
   /// It is proven that the node runs nothing.
   void mark_down(const NodeName& node);
   void set_disk_state(const NodeName& node, bool works);

@@ -424,6 +424,7 @@ bool Election::alone_allowed(Time now) const {
 }
 
 void Election::ping_answered(const PingAnswered& answer) {
+  if (!answer.of_peer) replaces_target_ = false;
   if (!answer.of_peer && (target_answered_ == Time::min() || answer.sent > target_answered_ + lease_))
     target_since_ = answer.sent;
   Time& newest = answer.of_peer ? peer_answered_ : target_answered_;

@@ -57,7 +57,9 @@ class Election {
   void ping_answered(const PingAnswered& answer);
   /// The peer's daemon restarts: until then, this node votes only for candidates that also wait for it.
   void set_restarting(NodeId peer, Time until) { restarting_[peer] = until; }
-  void confirm_lost() { confirmed_ = true; }
+  void confirm_lost() { confirmed_ = replaces_target_ = true; }
+  /// Returns whether that confirmation stands in for the ping target, which has not answered since.
+  bool replaces_target() const { return confirmed_ && replaces_target_; }
   void set_up_to_date(bool yes) { up_to_date_ = yes; }
 
   /// Two nodes: this process did not run for longer than its lease, so it must not lead.
@@ -173,8 +175,9 @@ class Election {
   std::map<NodeId, Time> asking_since_;  // by candidate: its first pre-vote that this node has granted
   Time authority_{}, led_since_{};
   Time target_answered_ = Time::min(), peer_answered_ = Time::min();  // when the requests were sent
-  Time target_since_{};                          // since when the target has answered without a gap of a lease
-  bool confirmed_ = false;                       // an administrator says that the peer is off
+  Time target_since_{};     // since when the target has answered without a gap of a lease
+  bool confirmed_ = false;  // an administrator says that the peer is off
+  bool replaces_target_ = false;
   std::optional<wire::Ballot> granted_request_;  // granted, but our vote for it is not yet on disk
   Time campaign_at_ = never;                     // next attempt while there is no leader
   Time ask_again_at_ = never;                    // when a running election repeats its requests

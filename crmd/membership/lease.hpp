@@ -12,8 +12,12 @@
 //   majority  The leader's lease is granted by more than half of the nodes: itself and its followers in this term.
 //             The leader grants all other leases while it has authority, that is, a lease of this term. While it is
 //             silent, more than half of the nodes grant them: those that have deserted it (see below).
-//   ping      The peer or the ping target grants the lease.
+//   ping      The peer or the ping target grants the lease. After an administrator has confirmed the loss of the peer,
+//             it runs as in mode none until one of the two answers again.
 //   none      The lease runs from the last heartbeat, so that the resources of a dead daemon stop in time.
+//
+// In the last two modes, a follower renews nothing while its leader hears it and refuses the lease. So an expulsion
+// needs only heartbeats, which may pass where large messages do not.
 //
 // When a leader dies, the leases that it granted end before a new one can be elected, but healthy nodes must keep their
 // resources. So a follower whose leader is silent deserts it (see Desertion): it says so, no longer confirms it, and

@@ -96,10 +96,11 @@ struct Membership::Impl {
   std::vector<Peer> peers;
   Counters counters;
   Time keepalive_at;
-  Time beat_at{};                   // when the last heartbeat to all peers was sent
-  Time wake_at;                     // when the last step asked to be called again; if it is later, this process stalled
-  Time led_since{};                 // when this node began to lead reported_term
-  std::uint64_t deserted_term = 0;  // the term in which this node deserted the leader; 0: none
+  Time denied_until{};  // modes without votes: nothing renews the lease before, because the leader refuses it
+  Time beat_at{};       // when the last heartbeat to all peers was sent
+  Time wake_at;         // when the last step asked to be called again; if it is later, this process stalled
+  Time led_since{};     // when this node began to lead reported_term
+  std::uint64_t deserted_term = 0;        // the term in which this node deserted the leader; 0: none
   std::pair<Term, Duration> leader_echo;  // the newest one
   Time leader_heard_at{};                 // when that arrived
   Time confirms_again_at{};               // until then, leases that this deserter granted may last
@@ -151,7 +152,7 @@ std::vector<Effect> Membership::Impl::step(Now now, const Event& event) {
   if (const auto* stored = std::get_if<VoteStored>(&event)) election.vote_stored(stored->vote);
   if (const auto* answer = std::get_if<PingAnswered>(&event)) {
     election.ping_answered(*answer);
-    if (!answer->of_peer && config.mode == Mode::ping) lease.granted(answer->sent);
+    if (!answer->of_peer && config.mode == Mode::ping && answer->sent >= denied_until) lease.granted(answer->sent);
   }
   if (const auto* changed = std::get_if<Reconfigure>(&event)) reconfigure(now.at, changed->nodes);
   expire(now.at);
@@ -446,7 +447,8 @@ void Membership::Impl::flush(Time now) {
       if (peer.session) check_links(now, peer);
   }
   if (heartbeat) {
-    lease.heartbeat(now);
+    if (now >= denied_until) lease.heartbeat(now);
+    if (config.mode == Mode::ping && election.replaces_target()) lease.granted(now);
     beat_at = now;
   }
   for (Peer& peer : peers) flush(now, peer, heartbeat);
@@ -484,7 +486,6 @@ wire::Packet Membership::Impl::blank(Time now) const {
   packet.boot = boot;
   packet.term = election.term();
   packet.role = election.role();
-  // In mode ping, no follower needs this, but one that already has another mode does.
   packet.grants =
       packet.role == wire::Role::leader && now < (config.mode == Mode::ping ? lease.until() : lease.authority());
   return packet;
@@ -676,14 +677,19 @@ void Membership::Impl::echoed(Time now, Peer& peer, const wire::Packet& packet) 
   const Term term = election.term();
   // A witness that leads speaks for a majority only if it is one together with this node.
   const bool grants = packet.grants && (!peer.witness || config.nodes.size() <= 3);
-  if (config.mode == Mode::ping)
-    lease.granted(sent);
-  else if (packet.term == term && term.node == config.self)
+  if (config.mode != Mode::majority) {
+    const bool is_denied = packet.role == wire::Role::leader && packet.term == term && !grants;
+    denied_until = is_denied ? sent + config.lease : Time{};
+  }
+  if (config.mode == Mode::ping) {
+    if (sent >= denied_until) lease.granted(sent);
+  } else if (packet.term == term && term.node == config.self) {
     lease.follower_heard(peer.id, sent, !packet.deserts && !may_have_deserted(*peer.session, sent));
-  else if (packet.term.number == term.number && packet.deserts && deserted() && election.has_followed())
+  } else if (packet.term.number == term.number && packet.deserts && deserted() && election.has_followed()) {
     lease.deserter_heard(peer.id, sent);
-  else if (packet.term == term && term.node == peer.id && packet.role == wire::Role::leader && grants)
+  } else if (packet.term == term && term.node == peer.id && packet.role == wire::Role::leader && grants) {
     lease.granted(sent);
+  }
 }
 
 /// Returns true if an earlier daemon of this follower may have granted a lease that lasted until our packet was sent.

@@ -580,6 +580,42 @@ TEST(Core, a_silent_ping_target_is_reported_by_all_nodes) {
   }
 }
 
+TEST(Core, heartbeats_alone_end_the_lease_of_an_expelled_node) {
+  for (const auto mode : {membership::Mode::ping, membership::Mode::none}) {
+    Cores cluster(2, mode);
+    const auto run = [&] {
+      for (const std::uint32_t id : {1, 2}) cluster.step(id, membership::PingAnswered{cluster.now, false});
+      cluster.run(100ms);
+    };
+    while (cluster.now < Time{} + 20s) run();
+    const std::uint32_t leader = cluster.leader(), follower = 3 - leader;
+    ASSERT_GT(cluster.core(follower).membership().lease_until(), cluster.now);
+    cluster.lose_messages = {leader};
+    cluster.change(leader, 1, "a document that does not arrive");
+    while (!cluster.reported[leader].contains("no longer renewed") && cluster.now < Time{} + 60s) run();
+    for (int i = 0; i < 11; ++i) run();  // the leader waits for longer
+    EXPECT_LT(cluster.core(follower).membership().lease_until(), cluster.now);
+    cluster.lose_messages = {};
+    for (int i = 0; i < 50; ++i) run();
+    EXPECT_GT(cluster.core(follower).membership().lease_until(), cluster.now);
+    EXPECT_TRUE(cluster.seen_by(leader, follower).joined);
+  }
+}
+
+TEST(Core, a_confirmed_loss_replaces_the_ping_target) {
+  Cores cluster(2, membership::Mode::ping);
+  cluster.run(10s);
+  cluster.kill(2);
+  cluster.run(10s);
+  ASSERT_LT(cluster.core(1).membership().lease_until(), cluster.now);
+  cluster.step(1, ClientRequest{1, wire::ipc::ConfirmLost{"n2"}, "root"});
+  cluster.run(10s);
+  EXPECT_GT(cluster.core(1).membership().lease_until(), cluster.now);
+  cluster.step(1, membership::PingAnswered{cluster.now, false});
+  cluster.run(10s);
+  EXPECT_LT(cluster.core(1).membership().lease_until(), cluster.now) << "the target has answered, and is silent again";
+}
+
 TEST(Core, a_silent_ping_target_is_forgotten_with_its_setting) {
   Cores cluster(2);
   cluster.start(2, {{ping_attribute, {"silent", true}}});

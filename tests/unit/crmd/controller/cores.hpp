@@ -117,6 +117,7 @@ class Cores {
     for (Effect& effect : cores_.at(id)->step(Now{now, to_ms(now.time_since_epoch())}, event)) {
       std::visit(Overloaded{
                      [&](const membership::Transmit& packet) {
+                       if (lose_messages.contains(id) && !packet.packet.fragments.empty()) return;
                        if (deaf.contains(packet.to.value) || blocked.contains({id, packet.to.value})) return;
                        if (!is_split && !cut_off.contains(id) && !cut_off.contains(packet.to.value)) send(packet);
                      },
@@ -201,6 +202,7 @@ class Cores {
   bool pings = false;                                         // daemons that start have a ping_target
   std::set<std::uint32_t> cut_off;                            // nodes whose packets are lost, in both directions
   std::set<std::pair<std::uint32_t, std::uint32_t>> blocked;  // packets from the first node to the second are lost
+  std::set<std::uint32_t> lose_messages;                      // of these nodes' packets, only heartbeats arrive
   std::set<std::uint32_t> deaf;                               // nodes that receive no packets
   bool no_decisions = false, no_changes = false;              // the process that makes them always crashes
   std::set<std::uint32_t>

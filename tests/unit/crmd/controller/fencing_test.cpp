@@ -144,6 +144,99 @@ TEST_F(ModeFencing, fences_an_expelled_node_although_its_guardian_has_dropped_al
   EXPECT_EQ(calls, Calls{"reboot by n2"});
 }
 
+TEST_F(ModeFencing, fences_a_node_with_a_full_disk_only_once) {
+  begin();
+  cores.hold_disk(1);
+  cores.change(2, 1, "a change that n1 cannot store");
+  while (!has(calls, "reboot by n2") && cores.now < Time{} + 60s) {
+    cores.run(10ms);
+    if (cores.reported[1].contains("expelled by")) cores.step(1, Dropped{"nothing is left"});
+  }
+  cores.kill(1);
+  cores.run(10s);
+  calls.clear();
+  cores.start(1);
+  for (int i = 0; i < 300; ++i) {
+    cores.run(100ms);
+    ASSERT_FALSE(cores.seen_by(2, 1).joined);
+  }
+  EXPECT_EQ(calls, Calls{});
+  cores.release_disk(1);
+  cores.run(5s);
+  EXPECT_TRUE(cores.seen_by(2, 1).joined);
+}
+
+TEST_F(ModeFencing, takes_nothing_over_from_a_daemon_that_never_probed) {
+  begin();
+  failing = {"reboot", "off"};
+  cores.hold_disk(1);
+  cores.change(2, 1, "a change that n1 cannot store");
+  cores.run(30s);
+  cores.start(1);
+  while (cores.now < Time{} + 100s) {
+    cores.reported[1].clear();
+    cores.run(100ms);
+    if (cores.reported[1].contains("expelled by")) cores.step(1, Dropped{"nothing is left"});
+  }
+  EXPECT_FALSE(has(calls, "start by n2"));
+}
+
+TEST_F(ModeFencing, probes_what_was_stopped_after_maintenance_or_a_cleanup) {
+  begin({{"maintenance-mode", "false"}});
+  std::vector<std::uint32_t> probed;
+  cores.agent = [&, usual = cores.agent](std::uint32_t node, const executor::RunAgent& run) {
+    if (run.resource == "vip" && run.action == "monitor") probed.push_back(node);
+    return usual(node, run);
+  };
+  for (const char* const value : {"true", "false"}) {
+    cores.configuration.cluster_properties[0].pairs["maintenance-mode"] = value;
+    cores.change(1, 1, value);
+    cores.run(3s);
+  }
+  EXPECT_EQ(std::exchange(probed, {}), std::vector<std::uint32_t>{2});
+  cores.step(1, ClientRequest{2, wire::ipc::Cleanup{"vip", ""}, "root"});
+  cores.run(3s);
+  EXPECT_EQ(probed, std::vector<std::uint32_t>{2});
+  EXPECT_EQ(calls, Calls{});
+}
+
+TEST(Fencing, ends_when_the_lost_node_is_removed) {
+  Cores cores(3);
+  cores.configuration.resources = {
+      cib::Primitive{ResourceId{"vip"}, "ocf", "test", "plain", {}, {}, {}},
+      cib::Primitive{
+          ResourceId{"power"}, "stonith", "", "fence_test", {}, {{"", {}, {}, {{"pcmk_host_list", "n1 n2 n3"}}}}, {}}};
+  cores.agent = [](std::uint32_t, const executor::RunAgent& run) {
+    return executor::Outcome{run.action == "monitor" ? 7 : run.resource.empty() ? 1 : 0, {}, "no route", {}};
+  };
+  cores.run(10s);
+  const std::uint32_t leader = cores.leader(), lost = leader % 3 + 1, other = lost % 3 + 1;
+  cores.kill(lost);
+  cores.run(30s);
+  ASSERT_FALSE(cores.seen_by(leader).problems.empty());
+  const auto member = [](std::uint32_t id) { return membership::Member{NodeId{id}, fmt::format("n{}", id), 1}; };
+  for (const std::uint32_t id : {leader, other}) {
+    cores.step(id, Reconfigure{{member(std::min(leader, other)), member(std::max(leader, other))}});
+    ASSERT_EQ(cores.refused[id], std::nullopt);
+  }
+  cores.run(90s);
+  for (const std::string& problem : cores.seen_by(leader).problems)
+    EXPECT_FALSE(problem.contains("cannot be fenced")) << problem;
+}
+
+TEST(Leaving, an_expelled_node_does_not_wait_for_the_leader) {
+  Cores cores(3);
+  cores.run(10s);
+  const std::uint32_t full = cores.leader() % 3 + 1;
+  cores.hold_disk(full);
+  cores.change(cores.leader(), 1, "a change that it cannot store");
+  cores.run(10s);
+  cores.step(full, Dropped{"nothing is left"});
+  cores.step(full, Shutdown{});
+  cores.run(5s);
+  EXPECT_TRUE(cores.ended.contains(full));
+}
+
 TEST_F(ModeFencing, blocks_until_an_administrator_confirms) {
   begin();
   failing = {"reboot", "off"};

@@ -229,10 +229,10 @@ TEST_F(WatchedDisks, a_member_that_does_not_store_is_expelled) {
   documents.stored(documents.head().stamp);
   EXPECT_TRUE(only<DiskWatch::Expel>(at_deadline()).empty()) << "the leader checks its own disk";
   EXPECT_EQ(only<DiskWatch::Expel>(at_deadline()).at(0).node, n2);
-  EXPECT_TRUE(disks.has_timed_out(n2));
+  EXPECT_TRUE(disks.has_failed(n2));
   store_everywhere();
   disks.step(now, membership::Tick{});
-  EXPECT_FALSE(disks.has_timed_out(n2));
+  EXPECT_FALSE(disks.has_failed(n2));
 }
 
 TEST_F(WatchedDisks, a_leader_that_does_not_store_resigns) {
