@@ -53,7 +53,8 @@ std::vector<net::LocalAddress> addresses_with_networks() {
 }
 
 bool has_address(const std::vector<net::LocalAddress>& all, std::string_view address) {
-  return std::ranges::any_of(all, [&](const net::LocalAddress& each) { return to_text(each.address.ip) == address; });
+  const auto wanted = ip_of(address);
+  return std::ranges::any_of(all, [&](const net::LocalAddress& each) { return each.address.ip == wanted; });
 }
 
 std::optional<net::LocalAddress> network_of(const std::vector<net::LocalAddress>& all, std::string_view address) {

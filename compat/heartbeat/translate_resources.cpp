@@ -81,7 +81,7 @@ class Resources {
           "Clients of {} can only read while it is not on the primary's node. To let it follow the database, "
           "remove it from haresources, and use: systole add address ADDRESS --with {}",
           members.front().id, machine_.databases.front()));
-    place(group, members, own_disk);
+    place(group, members, own_disk || (only_addresses && may_hide_replication()));
   }
 
   /// `dampen`: a target may be silent for this long before resources move.
@@ -128,6 +128,14 @@ class Resources {
     return "";
   }
 
+  /// Returns whether a database server is installed, but does not answer.
+  bool may_hide_replication() const {
+    return machine_.replication == HaMachine::Replication::unknown &&
+           std::ranges::any_of(machine_.scripts, [](const auto& each) {
+             return is_database({each.first, {}});
+           });
+  }
+
   static bool has_storage(const HaGroup& group, std::size_t before) {
     return std::any_of(group.resources.begin(), group.resources.begin() + static_cast<std::ptrdiff_t>(before),
                        is_storage);
@@ -155,7 +163,7 @@ class Resources {
     const Strings& arguments = resource.arguments;
     std::string name = id_of(resource.script);
     if (is_address(resource) && !arguments.empty())
-      name = "ip-" + id_of(ip_of(resource));
+      name = id_of_address(ip_of(resource));
     else if (const std::size_t shown = resource.script == "Filesystem" ? 1 : 0; shown < arguments.size())
       name += "-" + id_of(arguments[shown]);
     if (name.empty() || !std::isalpha(static_cast<unsigned char>(name.front()))) name.insert(0, "r-");
@@ -316,6 +324,10 @@ std::string_view loss_without(const HaDirective& directive) {
 }
 
 }  // namespace
+
+std::string id_of_address(std::string_view ip) {
+  return "ip-" + id_of(ip);
+}
 
 HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                         const HaOptions& ha_options) {

@@ -66,6 +66,8 @@ struct HaTranslation {
 HaTranslation translate(const HaCf& conf, const std::vector<HaGroup>& groups, const HaMachine& machine,
                         const HaOptions& ha_options);
 
+/// Returns how the id of an imported address begins.
+std::string id_of_address(std::string_view ip);
 /// Returns whether two nodes that both start the resource would damage its data, as far as its words show that.
 bool is_storage(const HaResource& resource);
 /// Returns a sentence for each line that has a safeguard which Systole cannot import, or storage that needs one.

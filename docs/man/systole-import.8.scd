@@ -57,7 +57,7 @@ apt install ./*.deb
 ```
 
 *Then on n1*, end Heartbeat without giving it time to release the address, and install the packages. If _ha.cf_ contains *watchdog*, run *service
-heartbeat stop* instead of the first command, because the watchdog would reset the machine. Clients are then interrupted until Systole runs.
+heartbeat stop* instead of the first command, because the watchdog would reset the machine. Then restore the address with *ip address add*.
 
 ```
 systemctl kill -s KILL --kill-whom=main heartbeat

@@ -43,6 +43,7 @@ class Faults(HeartbeatPair):
             return
         for name in ("db2", "db1"):
             self.at(name, f"service heartbeat stop; {INSTALL} /packages/*.deb")
+        self.at("db1", f"ip address add {ADDRESS}/24 dev eth0")
         self.at("db1", "systole import --deadtime 1000 --yes && systemctl start systole")
         self.join_cluster("db1", ["--again", "db2"], "db2")
         self.at("db2", "systemctl start systole")

@@ -167,14 +167,15 @@ int dry_run(ToolContext& context) {
 
 // ---- a new cluster
 
-/// Where an address of haresources is now.
-enum class Place { context, elsewhere, nowhere };
+/// Where an address of haresources is now. Only IPv4 addresses in this machine's networks can be looked for.
+enum class Place { here, elsewhere, nowhere, unknown };
 
 Place place_of(const std::string& ip) {
   const auto local = addresses_with_networks();
-  if (has_address(local, ip)) return Place::context;
+  if (has_address(local, ip)) return Place::here;
   const auto network = network_of(local, ip);
-  return network && answers_arp(ip, network->interface) ? Place::elsewhere : Place::nowhere;
+  if (!network || network->address.ip.is_v6()) return Place::unknown;
+  return answers_arp(ip, network->interface) ? Place::elsewhere : Place::nowhere;
 }
 
 Strings addresses_in(const std::vector<HaGroup>& groups) {
@@ -186,23 +187,32 @@ Strings addresses_in(const std::vector<HaGroup>& groups) {
 }
 
 /// Two nodes that both create a random key would not hear each other, and both would start all resources. Therefore,
-/// only the node with the first address may do it, or the first node if no machine has that address. Returns why this
-/// one must not; "" if it may.
-std::string why_not_create(const Files& files) {
+/// only the node with the first address may do it. If no machine has that address, the first node may, unless its
+/// database could be out of date. Returns why this one must not; "" if it may.
+std::string why_not_create(const Files& files, const HaTranslation& translation) {
   const Strings ips = addresses_in(files.resources.groups);
   const Place place = ips.empty() ? Place::nowhere : place_of(ips.front());
   const std::string& first = files.conf.nodes.front();
-  if (place == Place::context || (place == Place::nowhere && lower(first) == lower(host_name()))) return "";
+  const bool is_by_name = place == Place::nowhere && translation.next.empty();
+  if (place == Place::here || (is_by_name && lower(first) == lower(host_name()))) return "";
+  const std::string creator = is_by_name ? first : fmt::format("the one that has {} now", ips.front());
   return fmt::format(
-      "only one node creates the cluster and its key: {}. "
+      "only one node creates the cluster and its key: {}. {}"
       "Run this command there first, then 'systole invite --again {}', and here the line that it prints",
-      place == Place::elsewhere ? fmt::format("the one that has {} now", ips.front()) : first, host_name());
+      creator,
+      is_by_name || place == Place::elsewhere
+          ? ""
+          : "If none has it, add it with 'ip address add' on the node that served the clients last. ",
+      host_name());
 }
 
 std::string next_steps(const ImportOptions& options, const Files& files, const HaTranslation& translation) {
   const std::string start = start_command(false, options.paths.config);
   Strings elsewhere = addresses_in(files.resources.groups);
-  std::erase_if(elsewhere, [](const std::string& ip) { return place_of(ip) != Place::elsewhere; });
+  std::erase_if(elsewhere, [](const std::string& ip) {
+    const Place place = place_of(ip);
+    return place == Place::here || place == Place::nowhere;
+  });
   Strings steps;
   if (elsewhere.empty()) steps.push_back(fmt::format("start Systole here:  {}", start));
   for (const std::string& node : files.conf.nodes) {
@@ -219,17 +229,18 @@ std::string next_steps(const ImportOptions& options, const Files& files, const H
         "     Then:  systole fence enable");
   steps.emplace_back("check the cluster:  systole status");
   steps.insert(steps.end(), translation.next.begin(), translation.next.end());
-  const std::string text = elsewhere.empty() ? "\nNext:\n"
-                                             : fmt::format(
-                                                   "\nAnother machine has {} now. If Systole started here first, both "
-                                                   "machines could have it. Next:\n",
-                                                   join(elsewhere, " and "));
+  const std::string text = elsewhere.empty()
+                               ? "\nNext:\n"
+                               : fmt::format(
+                                     "\nAnother machine may have {} now. If Systole started here first, both "
+                                     "machines could have it. Next:\n",
+                                     join(elsewhere, " and "));
   return text + numbered(steps);
 }
 
 int found_cluster(ToolContext& context, const ImportOptions& options, const Files& files,
                   const HaTranslation& translation) {
-  if (const std::string why = why_not_create(files); !why.empty()) return refuse(context, {why});
+  if (const std::string why = why_not_create(files, translation); !why.empty()) return refuse(context, {why});
   if (!options.yes) return dry_run(context);
   const auto merged = merge(first_cib(files.conf.cluster_name), translation.elements, host_name());
   if (!merged) return fail(context, tool, merged.error());
@@ -293,7 +304,7 @@ Result<void> check_cluster(std::string_view cib, HaMachine& machine) {
   for (const cib::Primitive* const each : cib::primitives_of(configuration->configuration)) {
     if (each->provider == "systole" && each->type == "mysql") machine.databases.push_back(each->id.value);
     const auto ip = cib::value_of(each->instance, "ip");
-    if (ip && !each->id.value.starts_with("ip-" + *ip)) machine.addresses_of_others[*ip] = each->id.value;
+    if (ip && !each->id.value.starts_with(id_of_address(*ip))) machine.addresses_of_others[*ip] = each->id.value;
   }
   if (!machine.databases.empty()) machine.replication = HaMachine::Replication::no;
   return {};

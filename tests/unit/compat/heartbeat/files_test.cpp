@@ -222,6 +222,7 @@ TEST(Translation, a_replicated_database_is_left_alone) {
   EXPECT_NE(result.next[0].find("systole mysql create --ip 192.0.2.100 --home a --yes"), std::string::npos);
   HaMachine silent = machine();
   silent.replication = HaMachine::Replication::unknown;
+  EXPECT_TRUE(xml_of(translated("auto_failback on", "a 192.0.2.100", silent)).contains("resource-stickiness"));
   EXPECT_NE(join(translated("", "a 192.0.2.100 mysql", silent).faults, "").find("does not answer"), std::string::npos);
   EXPECT_NE(xml_of(translated("", "a 192.0.2.100/24 mysql")).find(R"(type="mysql")"), std::string::npos);
   EXPECT_NE(

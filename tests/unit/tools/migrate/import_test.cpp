@@ -75,6 +75,22 @@ TEST_F(ImportTest, adds_storage_to_an_unfenced_cluster_only_on_request) {
   EXPECT_NE(daemon_.document.find("drbddisk"), std::string::npos);
 }
 
+TEST_F(ImportTest, keeps_an_ipv6_address_when_it_is_repeated) {
+  write("haresources", host_name() + " IPaddr2::2001:db8:0:0:0:0:0:5/64/eth0\n");
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(import_heartbeat(context_, options_), 0) << context_.out << context_.err;
+    EXPECT_TRUE(daemon_.document.contains("2001:db8:0:0:0:0:0:5")) << context_.out;
+  }
+}
+
+TEST_F(ImportTest, creates_no_cluster_if_it_cannot_find_the_address) {
+  fs::remove(folder_ / "cluster.conf");
+  write("haresources", host_name() + " IPaddr2::2001:db8:0:0:0:0:0:5/64/eth0\n");
+  options_.yes = false;
+  EXPECT_EQ(import_heartbeat(context_, options_), 78) << context_.out << context_.err;
+  EXPECT_TRUE(context_.err.contains("ip address add")) << context_.err;
+}
+
 TEST_F(ImportTest, fails_if_the_cib_keeps_changing) {
   daemon_.changes = 1000;
   EXPECT_NE(import_heartbeat(context_, options_), 0);
