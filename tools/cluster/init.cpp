@@ -107,7 +107,8 @@ std::string_view words_of(KeyStep step) {
              "Copy {0} to every node and run 'systole reload' on each. After that, the old keys are no longer "
              "accepted.\n";
     case KeyStep::first:
-      return "Created a key in {0}. Copy the file to every node of the cluster (mode 0400, owner root).\n";
+      return "Created a key in {0}. Copy the file to every node of the cluster (mode 0400, owner root).\n"
+             "A witness must get the output of 'systole keygen --for-witness' instead.\n";
     case KeyStep::for_witness:
       return "";
   }

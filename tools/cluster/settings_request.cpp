@@ -42,7 +42,9 @@ Result<Bridge> bridging_times(const std::string& own, const config::Words& words
     return timing ? timing->lease : otherwise.lease;
   };
   const Duration lease = std::min(shortest_lease(*before, *old_timing), shortest_lease(*after, *new_timing));
-  return Bridge{{{"deadtime", ms(std::max(old_timing->lost_after, new_timing->lost_after))},
+  const Duration deadtime = std::max(old_timing->lost_after, new_timing->lost_after);
+  return Bridge{{{"deadtime", ms(deadtime)},
+                 {"initdead", ms(std::max({before->initdead, after->initdead, deadtime}))},
                  {"keepalive", ms(std::min(before->keepalive, after->keepalive))},
                  {"lease", ms(lease)}},
                 std::max(old_timing->lost_after + before->keepalive, new_timing->lost_after + after->keepalive)};
@@ -114,6 +116,8 @@ Result<SettingsRequest> request_for_words(const std::string& conf, config::Words
   const bool has_times = is_set("deadtime") || is_set("keepalive") || is_set("lease"), computes = is_set("deadtime");
   for (const char* const name : {"deadtime", "keepalive", "lease"})
     if (has_times && !is_set(name)) words.emplace_back(name, computes ? "" : present[name]);
+  if (has_times && !is_set("initdead") && !present["initdead"].empty())
+    words.emplace_back("initdead", present["initdead"]);
   const auto bridge = bridging_times(conf, words);
   if (!bridge) return bridge.error();
 

@@ -595,12 +595,13 @@ class Candidate {
   StagedFiles files_;
 };
 
-/// Waits until this machine's daemon is in a cluster with others.
-Result<void> await_membership(Members& members, Duration timeout) {
+/// Waits until this machine's daemon is in a cluster with others, or with all of them.
+Result<void> await_membership(Members& members, Duration timeout, bool needs_all = false) {
   for (const Deadline deadline = Deadline::in(timeout);;) {
     const auto now = members.cluster();
     const auto is_in = [](const wire::ipc::NodeInfo& node) { return node.up && (node.joined || node.witness); };
     if (now && !now->leader.empty() && now->configuration != Stamp{} && std::ranges::count_if(now->nodes, is_in) > 1 &&
+        (!needs_all || std::ranges::all_of(now->nodes, &wire::ipc::NodeInfo::up)) &&
         is_in(*std::ranges::find(now->nodes, now->self, &wire::ipc::NodeInfo::name)))
       return {};
     if (!pause_for(100ms, deadline.at()))
@@ -639,8 +640,8 @@ Result<Joined> try_to_join(const Console& console, JoinOptions options, bool as_
         may_exist(options.paths.state_directory + "/term"))
       return Error{Errc::exists, or_removed(fmt::format("if this node is still a member, run '{}'", start_command()))};
     const auto started = start_daemon(as_witness);
-    // The others know a node before it has its files. They learn of a witness only afterwards.
-    const auto found = started ? await_membership(members, as_witness ? 10s : timeout) : started.error();
+    // The others know a node before it has its files. They learn of a witness only afterwards, one by one.
+    const auto found = started ? await_membership(members, as_witness ? 10s : timeout, as_witness) : started.error();
     if (found) return *started ? Joined::now : Joined::before;
     if (!as_witness) return Error{found.error().code, or_removed(found.error().what)};
   } else if (::access(options.paths.config.c_str(), F_OK) == 0) {

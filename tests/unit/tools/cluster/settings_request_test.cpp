@@ -220,6 +220,17 @@ bool run_to_the_end(SimulatedMembers& cluster, const SettingsRequest& request) {
   return is_finished;
 }
 
+TEST(SettingsRequest, has_only_valid_stages_if_initdead_is_set) {
+  const std::string conf = config::with_words(old_conf, {{"initdead", "3000"}}, "").value();
+  for (const config::Words& words :
+       std::vector<config::Words>{{{"deadtime", "20000"}, {"initdead", "30000"}}, {{"deadtime", "1000"}}})
+    for (const SettingsStage& stage : request_for_words(conf, words).value().stages) {
+      const auto text = config::with_words(conf, stage.words, "");
+      const auto parsed = text ? config::parse_cluster_conf(*text, "") : text.error();
+      EXPECT_TRUE(parsed) << parsed.error().what;
+    }
+}
+
 TEST(SettingsRequest, ends_wherever_it_is_cut_off_or_refused) {
   for (const SettingsRequest& request : sample_requests())
     for (int refused = 0; refused <= 3 * (std::ssize(request.stages) - 1); ++refused)
