@@ -260,9 +260,10 @@ class Comparer {
   }
 
   int report_rows(const Comparison& finder) {
-    if (explains(proof_.unproven(), finder.state().table.value_or(ComparedTable{}).key()))
+    const ComparedTable table = finder.state().table.value_or(ComparedTable{});
+    if (explains(proof_.unproven(), table.key()))
       return report_difference(finder.difference() + " after a statement that each server has run by itself", false);
-    return report_difference(finder.difference(), !round_.primary_is_right());
+    return report_difference(finder.difference(), !round_.primary_is_right(table));
   }
 
   int report_difference(std::string difference, bool undecided) {
@@ -422,11 +423,18 @@ class Comparer {
     return done ? run_on_both(time_limit_statement()) : done;
   }
 
-  Result<void> compare_definitions() {
-    const auto own = running_version(here_->connection(), Deadline::in(answer_timeout));
-    const auto other = own ? running_version(*there_, Deadline::in(answer_timeout)) : own;
+  /// Returns "" if the two servers have different releases.
+  Result<std::string> common_release(Deadline deadline) {
+    const auto own = running_version(here_->connection(), deadline);
+    const auto other = own ? running_version(*there_, deadline) : own;
     if (!other) return other.error();
-    if (*own != *other) {  // each release prints definitions in its own way
+    return *own == *other ? to_string(*own) : std::string{};
+  }
+
+  Result<void> compare_definitions() {
+    const auto release = common_release(Deadline::in(answer_timeout));
+    if (!release) return release.error();
+    if (release->empty()) {  // each release prints definitions in its own way
       evidence_.matched_release = evidence_.other_definitions = redefined_ = "";
       doubts_definitions_ = false;
       evidence_.unread_definitions = "definitions (the releases differ)";
@@ -459,7 +467,7 @@ class Comparer {
     const auto certain = *steady ? definitions_.judge(found) : std::nullopt;
     if (!certain) return {};
     are_definitions_due_ = certain->size() < found.size();  // another difference has appeared during the repetitions
-    if (!certain->empty() || plain->empty()) note_definitions(*certain, to_string(*own));
+    if (!certain->empty() || plain->empty()) note_definitions(*certain, *release);
     return {};
   }
 
@@ -648,6 +656,13 @@ class Comparer {
     return all;
   }
 
+  /// Each release has its own names for some types and character sets.
+  Result<bool> are_same_columns(const std::vector<Column>& own, const std::vector<Column>& other, Deadline deadline) {
+    if (own == other || !std::ranges::equal(own, other, {}, &Column::name, &Column::name)) return own == other;
+    const auto release = common_release(deadline);
+    return release ? Result<bool>(release->empty()) : release.error();
+  }
+
   /// Reads the table's definition into shape_. Match::equal: it is the same on both servers.
   Result<RangeEnded> learn_shape(const ComparedTable& table, Deadline deadline) {
     using Match = RangeEnded::Match;
@@ -668,7 +683,9 @@ class Comparer {
       if (*error == 0) return RangeEnded{.match = Match::changed};
       return meaning_of({Error{Errc::invalid, ""}, *error}, *there_, table);  // the next list judges a missing one
     }
-    if (columns != columns_in(*there)) {
+    const auto same = are_same_columns(columns, columns_in(*there), deadline);
+    if (!same) return same.error();
+    if (!*same) {
       const auto steady = were_definitions_steady();
       if (!steady) return steady.error();
       return *steady ? RangeEnded{.match = Match::different} : RangeEnded{.match = Match::apart, .why = unsteady};
@@ -748,15 +765,15 @@ class Comparer {
   }
 
   /// Without snapshots, a difference counts only if the log has no write to the table around both queries.
-  Result<RangeEnded> compare_between_writes(const ComparedTable& table, const std::string& question,
+  Result<RangeEnded> compare_between_writes(const Comparison::Range& range, const std::vector<std::string>& upto,
                                             Deadline deadline) {
     const RangeEnded apart{.match = RangeEnded::Match::apart};
     const std::uint64_t before = redefinitions_;
     auto read = read_primarys_writes(deadline);
     if (!read || !*read || redefinitions_ != before) return read ? Result<RangeEnded>(apart) : read.error();
-    applied_.track(table);
+    applied_.track(range.table);
     pause_for(between_reads, never);  // the primary shows a new row only after the replica has acknowledged it
-    auto ended = compare_sums(table, question, deadline);
+    auto ended = compare_sums(range, upto, deadline);
     if (!ended || ended->match != RangeEnded::Match::different) return ended;
     read = read_primarys_writes(deadline);
     if (!read) return read.error();
@@ -792,12 +809,21 @@ class Comparer {
     }
   }
 
-  Result<RangeEnded> compare_sums(const ComparedTable& table, const std::string& question, Deadline deadline) {
+  Result<RangeEnded> compare_sums(const Comparison::Range& range, const std::vector<std::string>& upto,
+                                  Deadline deadline) {
+    const ComparedTable& table = range.table;
+    const std::string question = sum_question(*shape_, range.after, upto, here_->dialect()[Phrase::hash]);
     const Time begin = boot_time();
     const auto here = here_->ask(question, deadline);
     if (!here) return meaning_of(here.error(), here_->connection(), table, question);
     const Duration took = boot_time() - begin;
     const auto there = there_->query(question, deadline);
+    // The replica has chosen the range, in which the primary can have any number of rows.
+    if (const auto rows = parse_int<std::uint64_t>(here->text(0, "n"));
+        rows && !there && match_of_error(there.error().number) == RangeEnded::Match::too_long)
+      if (const auto more = there_->query(surplus_question(*shape_, range.after, upto, *rows), deadline);
+          more && !more->rows.empty())
+        return RangeEnded{.match = RangeEnded::Match::different};
     if (!there) return meaning_of(there.error(), *there_, table, question);
     const bool equal = here->text(0, "n") == there->text(0, "n") && here->text(0, "x") == there->text(0, "x");
     return RangeEnded{.match = equal ? RangeEnded::Match::equal : RangeEnded::Match::different, .took = took};
@@ -856,10 +882,9 @@ class Comparer {
         upto = *literals;
       }
     }
-    const std::string question = sum_question(*shape_, range.after, upto, here_->dialect()[Phrase::hash]);
-    auto ended = compare_sums(range.table, question, deadline);
+    auto ended = compare_sums(range, upto, deadline);
     if (ended && ended->match == Match::different && range.reading == Reading::present)
-      ended = compare_between_writes(range.table, question, deadline);
+      ended = compare_between_writes(range, upto, deadline);
     if (ended) ended->upto = upto;
     return ended;
   }

@@ -66,9 +66,19 @@ std::string from_table(const TableShape& shape) {
 /// Returns an expression for the column's bytes. It does not depend on the character set and is never NULL.
 std::string hashed(const Column& column, std::string_view hash) {
   const std::string name = sql_identifier(column.name) + (column.type == "float" ? " * 1e0" : "");  // all its digits
-  const bool large = column.type.ends_with("text") || column.type.ends_with("blob");
+  // A text longer than max_allowed_packet would become NULL, and the row would be left out of the sum.
+  const bool large = kind_of(column) == Kind::other && !has({"float", "double", "bit", "enum", "set"}, column.type);
   return large ? fmt::format("IFNULL({},'-')", fmt::format(fmt::runtime(hash), name))
                : fmt::format("IFNULL(HEX(CAST({} AS BINARY)),'-')", name);
+}
+
+/// Returns the table with a condition for the rows after `after` up to and including `upto`.
+std::string from_range(const TableShape& shape, const std::vector<std::string>& after,
+                       const std::vector<std::string>& upto) {
+  std::vector<std::string> bounds;
+  if (!after.empty()) bounds.push_back(beside(shape, after, '>', false));
+  if (!upto.empty()) bounds.push_back(beside(shape, upto, '<', true));
+  return from_table(shape) + (bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
 }
 
 bool is_only(std::string_view text, std::string_view allowed) {
@@ -96,7 +106,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(DataEvidence, cursor, received, 
                                                 other_definitions, unread_definitions, inherited, damaged,
                                                 damaged_on_primary, recovered_s)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ComparisonState, finished, rest_until, work_ms, after, rows, left_out,
-                                                obstacle, epoch, confirmed, evidence)
+                                                obstacle, epoch, confirmed, unconfirmed, evidence)
 
 TableSet DataEvidence::unproven_at(std::int64_t now_s) const {
   TableSet tables = unproven;
@@ -168,6 +178,7 @@ void Comparison::under(std::uint64_t epoch) {
   if (epoch == state_.epoch) return;
   state_.epoch = epoch;
   state_.confirmed = false;
+  state_.unconfirmed.clear();
   state_.rest_until = 0;
   state_.table.reset();
   state_.after.clear();
@@ -234,8 +245,9 @@ void Comparison::ended(std::int64_t now, const RangeEnded& range) {
       state_.rows = std::clamp(static_cast<unsigned>(state_.rows * std::clamp(fits, 0.25, most)),
                                std::min(state_.rows, rows_usual), rows_max);
       state_.after = range.upto;
-      if (range.upto.empty()) next_table(now);
-      return;
+      if (!range.upto.empty()) return;
+      state_.unconfirmed.erase(state_.table->key());
+      return next_table(now);
     }
     case Match::different:
       return suspect(fmt::format("table {} differs", state_.table->words()));
@@ -285,6 +297,7 @@ void Comparison::note_left_out(std::string words) {
 void Comparison::leave_out(std::int64_t now, std::string_view why) {
   const std::string words = fmt::format("{} ({})", state_.table->words(), why);
   note_left_out(words);
+  if (!state_.confirmed) add_tables(state_.unconfirmed, {state_.table->key()});
   if (explains(only_, state_.table->key())) unread_[state_.table->key()] = words;
   apart_ = changed_ = 0;
   state_.rows = ComparisonState{}.rows;
@@ -432,8 +445,8 @@ std::string bound_question(const TableShape& shape, const std::vector<std::strin
     cells.push_back(fmt::format("{} AS k{}", as_hex ? fmt::format("HEX({})", name) : name, cells.size()));
     order.push_back(sql_identifier(shape.name.table) + "." + name);  // a bare name could be one of these aliases
   }
-  return fmt::format("SELECT {} FROM {}{} ORDER BY {} LIMIT {}, 1", join(cells, ", "), from_table(shape),
-                     after.empty() ? "" : " WHERE " + beside(shape, after, '>', false), join(order, ", "), rows - 1);
+  return fmt::format("SELECT {} FROM {} ORDER BY {} LIMIT {}, 1", join(cells, ", "), from_range(shape, after, {}),
+                     join(order, ", "), rows - 1);
 }
 
 std::optional<std::vector<std::string>> literals_of(const TableShape& shape, const std::vector<std::string>& cells) {
@@ -449,15 +462,18 @@ std::optional<std::vector<std::string>> literals_of(const TableShape& shape, con
 
 std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
                          const std::vector<std::string>& upto, std::string_view hash) {
-  std::vector<std::string> cells, bounds;
+  std::vector<std::string> cells;
   for (const Column& column : shape.columns)
     if (!column.computed) cells.push_back(hashed(column, hash));
   if (cells.empty()) cells.emplace_back("''");  // the rows can still be counted
-  if (!after.empty()) bounds.push_back(beside(shape, after, '>', false));
-  if (!upto.empty()) bounds.push_back(beside(shape, upto, '<', true));
-  return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}{}",
+  return fmt::format("SELECT COUNT(*) AS n, SUM(CAST(CONV(LEFT({}, 16), 16, 10) AS UNSIGNED)) AS x FROM {}",
                      fmt::format(fmt::runtime(hash), fmt::format("CONCAT_WS(',', {})", join(cells, ", "))),
-                     from_table(shape), bounds.empty() ? "" : " WHERE " + join(bounds, " AND "));
+                     from_range(shape, after, upto));
+}
+
+std::string surplus_question(const TableShape& shape, const std::vector<std::string>& after,
+                             const std::vector<std::string>& upto, std::uint64_t rows) {
+  return fmt::format("SELECT 1 FROM {} LIMIT {}, 1", from_range(shape, after, upto), rows);
 }
 
 std::string sequence_question(const ComparedTable& sequence, std::string_view other) {

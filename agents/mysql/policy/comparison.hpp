@@ -106,6 +106,9 @@ std::optional<std::vector<std::string>> literals_of(const TableShape& shape, con
 /// An empty key sets no limit. For `hash`, see Phrase::hash.
 std::string sum_question(const TableShape& shape, const std::vector<std::string>& after,
                          const std::vector<std::string>& upto, std::string_view hash = "MD5({})");
+/// Returns a row if the same range has more than `rows` rows. It reads no further, however many there are.
+std::string surplus_question(const TableShape& shape, const std::vector<std::string>& after,
+                             const std::vector<std::string>& upto, std::uint64_t rows);
 /// Returns columns x (a number that grows as the sequence advances) and n (whether x has reached `other`).
 std::string sequence_question(const ComparedTable& sequence, std::string_view other = "0");
 
@@ -149,6 +152,7 @@ struct ComparisonState {
   std::string obstacle = {};                // why nothing can be compared now
   std::uint64_t epoch = 0;                  // of the primary record; each primary has another one
   bool confirmed = false;                   // a round without a difference has ended in this epoch
+  TableSet unconfirmed = {};                // that round left them out, and no later one has found them equal
   DataEvidence evidence = {};
   /// Whether there is nothing to report but the time of the last complete round.
   bool is_plain() const { return finished != 0 && !table && left_out.empty() && obstacle.empty(); }
@@ -216,6 +220,9 @@ class Comparison {
   /// Whether the primary's data is known to be right, because both databases were equal at some time since it became
   /// the primary. Otherwise the replica may have rows that the primary lacks.
   bool primary_is_right() const { return state_.confirmed; }
+  bool primary_is_right(const ComparedTable& table) const {
+    return state_.confirmed && !explains(state_.unconfirmed, table.key());
+  }
   const ComparisonState& state() const { return state_; }
   /// The tables that an urgent comparison has failed to read: their keys, and their names with the reasons.
   using Unread = std::map<std::string, std::string>;

@@ -194,6 +194,35 @@ class Cases(Fixture):
                        "; ALTER TABLE days ENGINE = InnoDB")
         self.until_compared_again()
 
+    def test_rows_too_many_to_hash_are_missed(self):
+        """The primary cannot read them within the time limit, and the replica has no row that would end the range."""
+        self.replicate("CREATE TABLE bulk (id INT PRIMARY KEY, " + ", ".join(f"c{i} TEXT" for i in range(100)) + ")")
+        self.until_compared_again()
+        self.sql(self.primary, "SET sql_log_bin = 0; INSERT bulk (id, " + ", ".join(f"c{i}" for i in range(100)) +
+                 ") VALUES (0" + ", ''" * 100 + ");" +
+                 "".join(f"INSERT bulk SELECT id + {1 << i}, " + ", ".join(f"c{k}" for k in range(100)) + " FROM bulk;"
+                         for i in range(18)))
+        self.end_rest()
+        self.until_copied(self.replica, "shop.bulk differs")
+        self.replicate("DROP TABLE bulk")
+
+    def test_a_value_near_the_packet_limit_hides_nothing(self):
+        self.replicate("CREATE TABLE maps (id INT PRIMARY KEY, a INT, line GEOMETRY, doc JSON, flags BIT(3));"
+                       "INSERT maps VALUES (1, 1,"
+                       " ST_GeomFromText(CONCAT('LINESTRING(', REPEAT('1 1,', 50000), '2 2)')),"
+                       " JSON_ARRAY(REPEAT('x', 800000)), 5)")
+        limit = self.sql(self.primary, "SELECT @@global.max_allowed_packet")
+        for node in NODES:
+            self.sql(node, "SET GLOBAL max_allowed_packet = 1048576")
+        self.until_compared_again()
+        self.sql(self.primary, "SET sql_log_bin = 0; UPDATE maps SET a = 2")
+        self.end_rest()
+        self.wait(lambda: "shop.maps differs" in self.log(self.replica), "the difference")
+        for node in NODES:
+            self.shop.at(node, *MARIADB, "-e", f"SET GLOBAL max_allowed_packet = {limit}", check=False)
+        self.until_copied(self.replica, "shop.maps differs")
+        self.replicate("DROP TABLE maps")
+
     def test_a_long_statement_does_not_hide_a_missing_table(self):
         """It is of a kind that could have created the table."""
         self.until_compared_again()

@@ -157,6 +157,22 @@ TEST(Comparison, trusts_the_primary_only_after_a_match_in_its_epoch) {
   EXPECT_TRUE(comparison.primary_is_right());
 }
 
+TEST(Comparison, doubts_the_primary_about_a_table_it_has_skipped) {
+  Comparison comparison({});
+  const auto round = [&](std::int64_t now, const ComparedTable& unreadable) {
+    while (!std::holds_alternative<Comparison::Rest>(comparison.next(now)))
+      comparison.ended(now, {.match = range_of(comparison, now).table == unreadable ? Match::failed : Match::equal});
+  };
+  const ComparedTable &skipped = shop.front().name, &read = shop.back().name;
+  round(1000, skipped);
+  EXPECT_TRUE(comparison.primary_is_right(read));
+  EXPECT_FALSE(comparison.primary_is_right(skipped));
+  EXPECT_FALSE(Comparison(parse_comparison(to_text(comparison.state()))).primary_is_right(skipped));
+  round(2000, read);
+  EXPECT_TRUE(comparison.primary_is_right(skipped));
+  EXPECT_TRUE(comparison.primary_is_right(read)) << "it has been equal in this epoch";
+}
+
 TEST(Comparison, names_a_table_that_only_one_server_has) {
   std::vector<ListedTable> fewer = shop;
   fewer.pop_back();
