@@ -38,7 +38,7 @@ void try_to_archive(const mysql::Backups& backups, const std::string& resource) 
 
 Result<void> serve_beside(const OwnServer& server, const mysql::Backups& backups, mysql::RestorePlan plan,
                           const std::string& workspace) {
-  auto writable = backups.rebuild(plan, workspace, "beside");
+  auto writable = backups.rebuild(plan, workspace, "beside", mysql::Backups::Restore::test);
   if (!writable) return writable.error();
   if (!server.traits().has_gtid_sets) {  // with innodb_read_only, the rows of prepared transactions would be visible
     const auto prepared = writable->session.ask("XA RECOVER FORMAT = 'SQL'", Deadline::in(tool_timeout));

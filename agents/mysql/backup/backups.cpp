@@ -339,7 +339,11 @@ Result<void> Backups::prove(const std::string& workspace) const {
   Backup& previous = all->rbegin()[all->size() > 1 ? 1 : 0];
   auto equal = compare(previous, newest, workspace);
   if (!equal) equal = Error{equal.error().code, "the test restore has failed: " + equal.error().what};
-  if (!equal && equal.error().code != Errc::corrupt) return equal;
+  if (!equal && equal.error().code != Errc::corrupt) {  // it is repeated, but perhaps not before the next backup
+    const auto noted =
+        newest.replayed_to_s == 0 ? Result<void>() : as_user(owner_, [&] { return write_manifest(newest); });
+    return noted ? equal : noted;
+  }
   newest.tested_s = std::time(nullptr);
   if (!equal) newest.failure = equal.error().what;
   const auto written = as_user(owner_, [&]() -> Result<void> {
@@ -363,17 +367,19 @@ Result<void> Backups::compare(const Backup& previous, Backup& newest, const std:
     const Time begin = boot_time();
     const RestoreTarget target{.up_to = position_of(newest.state)};
     auto planned = as_user(owner_, [&] { return plan_restore(folder_, target, from.path); });
-    auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_) : planned.error();
+    auto side = planned ? rebuild(*planned, workspace, "backup-" + resource_, Restore::test) : planned.error();
     newest.restore_s = (boot_time() - begin) / 1s + 1;
     last = planned ? *planned : RestorePlan{};
     const auto sum_up = [&] { return side->checksums(settings_); };
     return side ? as_user(server_user_, sum_up, {side->session.connection().descriptor()}) : side.error();
   };
+  newest.replayed_to_s = 0;
   auto expected = restore(newest);
   if (!expected) newest.restore_s = 0;
   auto found = expected && &previous != &newest ? restore(previous) : expected;
   if (expected && !found && !last.needs_engine) newest.replayed_to_s = std::max(last.refused_s, previous.time_s + 1);
   if (!found) return found.error();
+  newest.began_earlier = last.backup.path != previous.path;
   std::vector<std::string> names;
   std::string unreadable;
   for (const auto& [name, sum] : *found) expected->try_emplace(name);
@@ -459,8 +465,9 @@ Result<void> Backups::write_relay_log(const RestorePlan& plan, const std::string
   return done;
 }
 
-Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const {
-  const bool is_real = !workspace.starts_with(folder_);
+Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose,
+                                    Restore kind) const {
+  const bool is_real = kind == Restore::real;
   const auto may_continue = [&](std::uint64_t needed) -> Result<void> {
     if (is_real) return check_room(needed, workspace);  // it may use the reserve
     const auto room = room_in(workspace, needed);
@@ -507,7 +514,7 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
       whole.backup = longer->backup;
       whole.transactions = longer->transactions;
       whole.log_bytes = longer->log_bytes;
-      auto again = once.rebuild(whole, workspace, purpose);
+      auto again = once.rebuild(whole, workspace, purpose, kind);
       if (again || !whole.needs_engine) {  // otherwise the table is missing because its engine is
         plan = whole;
         return again;
@@ -525,8 +532,10 @@ Result<SideServer> Backups::rebuild(RestorePlan& plan, const std::string& worksp
 Result<std::string> Backups::fetch_table(RestorePlan plan, const std::string& table, const std::string& copy) const {
   const auto alone = LockFile::take(lock_file_of("table"));
   if (!alone) return alone.error();
-  const auto copied = [&] {
-    auto side = rebuild(plan, folder_ + ".table", "table");
+  const auto copied = [&]() -> Result<std::string> {
+    auto side = rebuild(plan, folder_ + ".table", "table", Restore::test);
+    if (side && has(plan.backup.emptied, table))
+      return Error{Errc::refused, fmt::format("the backup lacks the rows of {}, because of its engine", table)};
     return side ? copy_table(*side, settings_, table, copy) : side.error();
   }();
   if (const auto gone = remove_tree(folder_ + ".table"); !gone) progress_(gone.error().what);

@@ -50,11 +50,13 @@ class Backups {
   /// The errors are those of plan_restore(). With `reads_data`, it also verifies the backup, which rebuild() does
   /// anyway.
   Result<RestorePlan> plan(const RestoreTarget& target, bool reads_data = false) const;
+  /// Only a real restore may use the disk's reserve, and tables whose rows are elsewhere.
+  enum class Restore { test, real };
   /// Creates the workspace, whose database has the backup and the planned transactions, and returns its server.
-  /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. Only for a real restore
-  /// can it use tables whose rows are elsewhere. Ctrl-C ends it (InterruptMark).
+  /// Errc::corrupt: a file is damaged, or the applier refuses a transaction. Ctrl-C ends it (InterruptMark).
   /// If it has to begin with the backup before, it changes the plan.
-  Result<SideServer> rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose) const;
+  Result<SideServer> rebuild(RestorePlan& plan, const std::string& workspace, const std::string& purpose,
+                             Restore kind) const;
   /// Rebuilds the database, and calls copy_table(). Errc::exists: another process is doing this.
   Result<std::string> fetch_table(RestorePlan plan, const std::string& table, const std::string& copy) const;
   /// See branch_timeline(). Without it, the moments from a restore to the next backup cannot be restored.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "agents/mysql/backup/plan.hpp"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -154,6 +155,19 @@ std::string spans_in_words(const std::vector<Timeline>& all) {
   return spans.empty() ? "There is no complete backup" : "The backups reach " + join(spans, ", and ");
 }
 
+/// Returns the moments at which a clock shows this time: none for an invalid one, two at the end of summer time.
+std::set<std::time_t> times_of(const std::tm& given, bool is_utc) {
+  std::set<std::time_t> all;
+  for (const int is_summer : {0, 1}) {
+    std::tm parts = given;
+    parts.tm_isdst = is_summer;
+    const std::time_t time = is_utc ? ::timegm(&parts) : std::mktime(&parts);
+    if (parts.tm_mday == given.tm_mday && parts.tm_hour == given.tm_hour && parts.tm_min == given.tm_min)
+      all.insert(time);
+  }
+  return all;
+}
+
 std::optional<History> parse_one_gtid(const std::string& text) {
   const bool is_date = text.size() == 10 && text[4] == '-' && text[7] == '-';  // it has the form of a GTID
   const auto gtid = parse_history(text);
@@ -169,12 +183,15 @@ Result<RestoreTarget> parse_target(const std::string& until, const std::vector<s
       return Error{Errc::invalid, fmt::format("--skip '{}' is not one GTID", text)};
   for (const char* const form : {"%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"}) {
     std::tm parts{};
-    parts.tm_isdst = -1;
     const char* const rest = ::strptime(until.c_str(), form, &parts);
     if (rest == nullptr || (*rest != '\0' && std::string_view(rest) != "Z")) continue;
-    const std::tm given = parts;
-    const std::time_t time = *rest == 'Z' ? ::timegm(&parts) : std::mktime(&parts);
-    if (parts.tm_mday == given.tm_mday && parts.tm_hour == given.tm_hour) target.time_s = time;
+    const std::set<std::time_t> times = times_of(parts, *rest == 'Z');
+    if (times.size() > 1)
+      return Error{Errc::invalid,
+                   fmt::format("--until '{}' occurs twice, because the clocks were set back: write '{:%F %T}Z' for the "
+                               "first time, or '{:%F %T}Z' for the second",
+                               until, fmt::gmtime(*times.begin()), fmt::gmtime(*times.rbegin()))};
+    if (!times.empty()) target.time_s = *times.begin();
   }
   if (until.empty() || target.time_s > 0 || !target.gtid.empty()) return target;
   return Error{Errc::invalid,

@@ -144,6 +144,7 @@ Result<void> remove_expired(const std::vector<Timeline>& all, unsigned days, std
     if (age_s < std::int64_t{days} * 24 * 3600) break;
     if (backup->restore_s != 0) kept = i;
   }
+  if (kept > 0U && *kept + 1 < backups.size() && backups[*kept + 1].second->began_earlier) --*kept;
   for (const Timeline& each : all) {
     const bool is_useless = each.backups.empty() && each.damage.empty() && &each != &all.back();
     if (is_useless || (kept && &each < backups[*kept].first))

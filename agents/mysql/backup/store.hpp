@@ -37,6 +37,7 @@ struct Backup {
   std::string failure = {};                  // of that test
   // If that test could not replay the archive from the previous backup: the last moment that it has reached.
   std::int64_t replayed_to_s = 0;
+  bool began_earlier = false;  // that replay needed the backup before the previous one; see Backups::rebuild()
   bool is_unusable() const { return tested_s != 0 && restore_s == 0; }
 };
 

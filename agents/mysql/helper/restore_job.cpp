@@ -172,7 +172,8 @@ class RestoreJob {
     auto options = configured_options(settings_, process_environment(), Deadline::in(1min));
     auto done = options ? places_.check_replaceable() : options.error();
     if (done && !may_exist(places_.datadir())) done = Owner(settings_).provide_folder(places_.datadir(), 0700);
-    auto side = done ? backups.rebuild(plan, places_.restoring(), "restore-" + resource_) : done.error();
+    auto side = done ? backups.rebuild(plan, places_.restoring(), "restore-" + resource_, Backups::Restore::real)
+                     : done.error();
     if (!side) return side.error();
     options->insert(options->end(), settings_.additional.begin(), settings_.additional.end());
     // The accident may have begun with the removal of that row. The promotion writes a new one.
@@ -208,7 +209,7 @@ class RestoreJob {
     const auto read_row = [&](const std::string& query) -> Result<std::vector<std::string>> {
       const auto row = side.ask(query, deadline);
       if (!row) return Error(row.error());
-      return std::vector{row->value(), row->text(0, "policies")};
+      return std::vector{row->value()};
     };
     auto present = LocalServer::connect(settings_, deadline.within(30s));
     if (const auto runs = local_.server.is_running();

@@ -192,7 +192,7 @@ FIELDS(mysql::TimeSpan, from_s, to_s)
 FIELDS(mysql::BackupReport, folder, spans, backup_s, proven_s, restore_s, room_bytes, is_due, gap, archive_fault,
        backup_fault, damage)
 FIELDS(mysql::Backup, series, time_s, state, first_log, bytes, digest, emptied, tested_s, restore_s, failure,
-       replayed_to_s, only_memory)
+       replayed_to_s, only_memory, began_earlier)
 FIELDS(mysql::Timeline, rewinds, span, state, last_log, cause, untimed, host, file, offset)
 FIELDS(mysql::ClientReport, list, has_more, address, unknown, privileged, shut_out)
 FIELDS(mysql::DataReport, unproven, why_unproven, other_definitions, damaged, damaged_on_primary)

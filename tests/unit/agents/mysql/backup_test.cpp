@@ -113,6 +113,15 @@ TEST_F(MysqlArchive, only_backups_that_the_last_days_do_not_need_expire) {
   EXPECT_EQ(summary().spans, (std::vector<TimeSpan>{{4 * day_s + 1, 10 * day_s}}));
 }
 
+TEST_F(MysqlArchive, keeps_the_backup_with_which_a_replay_must_begin) {
+  for (unsigned day = 1; day <= 10; ++day) {
+    Backup made = back_up(day, day * day_s);
+    made.began_earlier = true;
+    ASSERT_TRUE(write_manifest(made));
+  }
+  EXPECT_EQ(expire(7, 11 * day_s + 60), 3);
+}
+
 TEST_F(MysqlArchive, promises_no_restore_from_another_series) {
   const auto back_up_with = [&](const char* series, unsigned day) {
     Backup made = back_up(day, day * day_s);
@@ -433,6 +442,24 @@ TEST_F(MysqlArchive, the_list_shows_definitions_without_passwords) {
   EXPECT_NE(text.find("CREATE USER a"), std::string::npos) << text;
   EXPECT_NE(text.find("shop.orders"), std::string::npos) << text;
   EXPECT_EQ(text.find("secret"), std::string::npos);
+}
+
+TEST(MysqlRestoreTarget, is_never_guessed_when_the_clocks_change) {
+  const auto in_berlin = [](const char* text) {
+    const char* const zone = std::getenv("TZ");
+    const std::string before = zone == nullptr ? "" : zone;
+    ::setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
+    auto target = parse_target(text);
+    zone == nullptr ? ::unsetenv("TZ") : ::setenv("TZ", before.c_str(), 1);
+    ::tzset();
+    return target;
+  };
+  EXPECT_EQ(in_berlin("2026-07-01 12:00:00").value().time_s, parse_target("2026-07-01 10:00:00Z").value().time_s);
+  EXPECT_EQ(in_berlin("2026-12-01 12:00:00").value().time_s, parse_target("2026-12-01 11:00:00Z").value().time_s);
+  EXPECT_FALSE(in_berlin("2026-03-29 02:30:00"));
+  const auto twice = in_berlin("2026-10-25 02:30:00");
+  ASSERT_FALSE(twice);
+  EXPECT_TRUE(twice.error().what.contains("'2026-10-25 00:30:00Z' for the first")) << twice.error().what;
 }
 
 TEST(MysqlRestoreTarget, is_one_gtid_or_a_valid_time) {
