@@ -2,6 +2,8 @@
 #include "agents/mysql/server/account.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sha1.h>
 #include <sodium.h>
 
 #include <algorithm>
@@ -102,6 +104,18 @@ std::vector<std::string> storing_hashes(const WantedAccount& account, const std:
 
 }  // namespace
 
+std::string native_password_hash(std::string_view password) {
+  const auto sha1_of = [](const auto& bytes) {
+    std::array<std::uint8_t, SHA1_DIGEST_LENGTH> digest{};
+    SHA1_CTX context;
+    SHA1Init(&context);
+    SHA1Update(&context, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+    SHA1Final(digest.data(), &context);
+    return digest;
+  };
+  return fmt::format("*{:02X}", fmt::join(sha1_of(sha1_of(password)), ""));
+}
+
 /// libcrypt would cut the salt to 16 bytes.
 std::string sha2_password_hash(std::string_view password, std::string_view salt) {
   const std::size_t size = password.size();
@@ -131,19 +145,13 @@ Result<std::vector<std::string>> password_statements(const WantedAccount& accoun
                                                      const RowReader& read_row) {
   if (dialect.is_mysql()) return password_statements_of_mysql(account);
   std::vector<std::string> hashes;
-  bool refuses_hashes = false;
-  for (const std::string& password : account.passwords) {
-    const auto row = read_row(fmt::format(
-        "SELECT PASSWORD({}) AS hashed, (SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_TYPE = "
-        "'PASSWORD VALIDATION' AND @@global.strict_password_validation) AS policies",
-        sql_literal(password)));
-    if (!row) return row.error();
-    if (row->size() != 2 || row->front().empty())
-      return Error{Errc::invalid, "the server returned no hash for the password"};
-    hashes.push_back(sql_literal(row->front()));
-    refuses_hashes = row->back() != "0";
-  }
-  if (refuses_hashes) return storing_hashes(account, hashes);
+  for (const std::string& password : account.passwords) hashes.push_back(sql_literal(native_password_hash(password)));
+  const auto policies = read_row(
+      "SELECT (SELECT COUNT(*) FROM information_schema.PLUGINS WHERE PLUGIN_TYPE = 'PASSWORD VALIDATION' AND "
+      "@@global.strict_password_validation) AS policies");
+  if (!policies) return policies.error();
+  if (policies->size() != 1) return Error{Errc::invalid, "the server did not say whether it validates passwords"};
+  if (policies->front() != "0") return storing_hashes(account, hashes);
   return identifying(account, "VIA mysql_native_password USING " + join(hashes, " OR mysql_native_password USING "));
 }
 

@@ -18,6 +18,8 @@ namespace systole::mysql {
 Result<std::vector<std::string>> possible_passwords(const std::string& resource, const PasswordRound& round, bool crmd,
                                                     Product product);
 
+/// Returns the hash of mysql_native_password. An audit log would show the argument of the server's PASSWORD().
+std::string native_password_hash(std::string_view password);
 /// Returns the hash of caching_sha2_password, which is SHA-crypt with 5,000 rounds. The server needs 20 bytes of salt.
 std::string sha2_password_hash(std::string_view password, std::string_view salt);
 

@@ -60,6 +60,8 @@ Result<void> change_account(LocalServer& server, const Settings& settings, const
     }
     statements.insert(statements.end(), altering->begin(), altering->end());
   }
+  // A node with an old password may have blocked the account, by max_password_errors.
+  if (!dialect.is_mysql()) statements.emplace_back("FLUSH LOCAL PRIVILEGES");
   // A restore drops the table without logging that. Its archive must still apply to the backup, which has the table.
   const auto row = server.ask(fmt::format("SELECT round, keeps_old FROM {} WHERE id = 1", password_table), deadline);
   if (!row && row.error().is_missing_table())

@@ -287,7 +287,7 @@ Duration Sampler::longest_wait(Time now, std::optional<std::uint64_t> wait_ms,
 std::uint64_t Sampler::silent_lapses(const Sample& sample) {
   constexpr unsigned samples_needed = 3;  // the counters of one commit can be in two of them
   const auto acknowledged = sample.number("acknowledged"), requested = sample.number("requested");
-  if (!acknowledged || !requested || sample.number("wait")) {
+  if (sample.number("wait")) {
     unrequested_.reset();
   } else if (!unrequested_ || unrequested_->requested != *requested || *acknowledged < unrequested_->acknowledged) {
     unrequested_ = {.requested = *requested, .acknowledged = *acknowledged};
@@ -313,7 +313,8 @@ Result<void> Sampler::source_facts(LocalServer& server, const Sample& sample, Se
   seen.clients = static_cast<unsigned>(number("clients").value_or(0));
   // Counters that stay at 0 would prove that the replica has acknowledged every commit.
   const auto alone = number("alone"), lapses = number("lapses");
-  if (!alone || !lapses) return Error{Errc::invalid, "the server did not report its semi-sync counters"};
+  if (!alone || !lapses || !number("acknowledged") || !number("requested"))
+    return Error{Errc::invalid, "the server did not report its semi-sync counters"};
   seen.alone = *alone;
   seen.lapses = *lapses + silent_lapses(sample);
   seen.readers = readers_in(text("readers"), settings_.replication.user);

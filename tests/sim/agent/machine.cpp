@@ -8,6 +8,7 @@
 
 #include <filesystem>
 
+#include "agents/mysql/server/account.hpp"
 #include "agents/mysql/server/credentials.hpp"
 #include "agents/mysql/server/manifest.hpp"
 #include "agents/mysql/store/own_copy.hpp"
@@ -35,8 +36,12 @@ std::string table_definition(const mysql::Version& version) {
 
 }  // namespace
 
+mysql::PasswordRound as_hashed_password(const std::string& hash) {
+  return {.file = hash == mysql::native_password_hash(first_password) ? "" : hash};
+}
+
 mysql::PasswordRound as_password(const std::string& text) {
-  return {.file = text == first_password ? "" : text};
+  return as_hashed_password(mysql::native_password_hash(text));
 }
 
 Machine::Machine(Node& node, std::string root, bool has_myisam)

@@ -22,6 +22,7 @@ inline constexpr std::string_view parameters_option = "thread-cache-size";
 
 /// The World only compares passwords, so any value serves that is different for each text.
 mysql::PasswordRound as_password(const std::string& text);
+mysql::PasswordRound as_hashed_password(const std::string& hash);
 
 class Machine {
  public:

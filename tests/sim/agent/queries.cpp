@@ -138,7 +138,6 @@ std::optional<std::string> Session::evaluate(Text expression) {
   if (expression == "UNIX_TIMESTAMP()") return number(process_.now().time_since_epoch() / 1s);
   if (mentions(expression, "TABLE_NAME = 'events'") || mentions(expression, "PASSWORD VALIDATION")) return "0";
   if (expression == "VERSION()") return version();
-  if (expression.starts_with("PASSWORD(")) return between(expression, "'", "'");
   if (mentions(expression, "expire_logs_days")) return "864000";
   if (mentions(expression, "max_allowed_packet")) return "16777216";
   if (mentions(expression, "PLUGIN_TYPE_VERSION"))
@@ -182,6 +181,7 @@ sql::Table Session::status(std::string pattern) {
                                    {"binlog_snapshot_position", number(server_.log.size())},
                                    {"innodb_row_lock_current_waits", "0"},
                                    {"rpl_semi_sync_master_clients", number(world_.clients_of(n_))},
+                                   {"rpl_semi_sync_master_net_waits", number(server_.committed)},
                                    {"rpl_semi_sync_master_no_times", number(server_.lapses)},
                                    {"rpl_semi_sync_master_no_tx", number(server_.alone)},
                                    {"rpl_semi_sync_master_wait_sessions", number(server_.waiters.size())},

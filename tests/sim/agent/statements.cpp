@@ -42,6 +42,7 @@ sql::Reply Session::execute(Text statement) {
     return no_rows;
   }
   if (statement == "BEGIN" || statement.ends_with("NULL WHERE id = 0") || statement == "ROLLBACK") return no_rows;
+  if (statement == "FLUSH LOCAL PRIVILEGES") return no_rows;
   if (statement.starts_with("KILL")) return kill(parse_int<std::uint64_t>(words(statement).back()).value());
   if (statement == "FLUSH TABLES WITH READ LOCK" || statement.starts_with("BACKUP STAGE")) {
     holds_lock_ = statement != "BACKUP STAGE END";
@@ -184,7 +185,7 @@ std::optional<sql::Reply> Session::write(Text statement) {
     return commit(definition, [&](std::uint64_t id) {
       Account next{world_.account_on(n_).state, {}};
       for (std::size_t at = 0; (at = statement.find("USING", at + 1)) != Text::npos;)
-        next.passwords.push_back(as_password(first_literal(statement.substr(at))));
+        next.passwords.push_back(as_hashed_password(first_literal(statement.substr(at))));
       world_.accounts_[id] = next;
     });
   if (statement.starts_with("REPLACE INTO systole.password"))

@@ -186,6 +186,10 @@ TEST(Checks, the_lowest_cpu_quota_of_all_parents_counts) {
   std::filesystem::remove_all(root);
 }
 
+TEST(PasswordHash, is_that_of_the_servers_function) {
+  EXPECT_EQ(native_password_hash("password"), "*2470C0C06DEE42FD1618BB99005ADCA2EC9D1E19");
+}
+
 TEST(PasswordHash, is_that_of_sha_crypt) {
   EXPECT_EQ(sha2_password_hash("a password that is longer than one digest", "saltstring"),
             "$A$005$saltstringasMc6glbBPPhNSogo9y9cFWCwTC62tkCZaEiS/rl/S.");  // openssl passwd -5
