@@ -17,7 +17,7 @@ constexpr Duration longest = 24h;  // a server can also be busy in an endless lo
 
 /// Only its log tells how far the server's recovery is.
 std::string progress_of_start(const Settings& settings) {
-  const auto log = Owner(settings).read_file(settings.log, 64 << 20);
+  const auto log = Owner(settings).read_tail(settings.log);
   const std::string_view text = log ? trim(*log) : "";
   const std::string_view line = text.substr(text.rfind('\n') + 1);
   return fmt::format("is starting its server, which logs: {}", trim(line.substr(line.rfind(']') + 1)));

@@ -60,9 +60,9 @@ Result<std::string> relay_log_of(const Settings& settings) {
 }
 
 StartFailure why_it_ended(const Settings& settings, std::uintmax_t from) {
-  const auto text = Owner(settings).read_file(settings.log, 64 << 20);
-  if (!text || text->size() <= from) return classify_start_failure("its log is empty");
-  StartFailure failure = classify_start_failure(reason_in_log(std::string_view(*text).substr(from)));
+  const auto text = Owner(settings).read_tail(settings.log, from);
+  if (!text || text->empty()) return classify_start_failure(text ? "its log is empty" : text.error().what);
+  StartFailure failure = classify_start_failure(reason_in_log(*text));
   failure.exit_reason += fmt::format(" (log: {})", settings.log);
   return failure;
 }

@@ -164,6 +164,21 @@ Result<std::string> Owner::read_file(const std::string& path, std::size_t limit)
   return mine ? systole::read_file(path, limit) : mine.error();
 }
 
+Result<std::string> Owner::read_tail(const std::string& path, std::uint64_t from) const {
+  const auto mine = rights();
+  if (!mine) return mine.error();
+  const Fd file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  struct stat about {};
+  if (!file || ::fstat(file.get(), &about) != 0) return errno_error(fmt::format("cannot read '{}'", path));
+  const auto size = static_cast<std::uint64_t>(about.st_size);
+  std::string text(std::min<std::uint64_t>(size - std::min(size, from), file_bytes_max), '\0');
+  const ssize_t got =
+      text.empty() ? 0 : ::pread(file.get(), text.data(), text.size(), static_cast<off_t>(size - text.size()));
+  if (got < 0) return errno_error(fmt::format("cannot read '{}'", path));
+  text.resize(static_cast<std::size_t>(got));
+  return text;
+}
+
 // A label is an extended attribute, so libselinux is not needed.
 
 Result<void> restore_label(const std::string& path) {

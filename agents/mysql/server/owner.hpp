@@ -53,6 +53,8 @@ class Owner {
   Result<void> flush_file(const std::string& path) const;
   /// Calls read_file() with the owner's rights.
   Result<std::string> read_file(const std::string& path, std::size_t limit = 1 << 20) const;
+  /// Returns what a log of any size has after the offset `from`, but at most its last megabyte.
+  Result<std::string> read_tail(const std::string& path, std::uint64_t from = 0) const;
 
  private:
   std::string user_, group_;

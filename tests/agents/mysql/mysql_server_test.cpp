@@ -96,7 +96,12 @@ TEST(MysqlServer, says_what_is_missing_and_which_code) {
 
 TEST(MysqlServer, that_dies_while_starting_is_reported_with_its_own_words) {
   Rig rig({"n1"});
-  const Answer answer = rig.call("n1", "start", {{"additional_parameters", "--no-such-option=1"}});
+  const std::string folder = rig.folder("n1") + "/log", log = folder + "/error.log";
+  fs::create_directory(folder);
+  std::ofstream(log) << "an old log\n";
+  fs::resize_file(log, 1U << 30U);
+  give_to_server(folder);
+  const Answer answer = rig.call("n1", "start", {{"additional_parameters", "--no-such-option=1"}, {"log", log}});
   EXPECT_EQ(answer.code, 1);
   EXPECT_NE(answer.err.find("no-such-option"), std::string::npos) << answer.err;
   EXPECT_LT(answer.took, 10s);
