@@ -160,6 +160,32 @@ void check_network(Creation& creation) {
         "such as --replication-network '192.0.2.%'");
 }
 
+/// Fails if the database exists without this node.
+Result<void> check_not_elsewhere(const CibFacts& cib, const SetupNames& names, const std::string& self) {
+  if (!cib.resource || has(cib.databases, self)) return {};
+  return Error{Errc::exists,
+               fmt::format("the database '{0}' was created on {1}: to add this node, run 'systole mysql join {0}'",
+                           names.resource, join(cib.databases, ", "))};
+}
+
+/// For a database that exists, the command runs on the primary, and changes only the home and the account.
+Result<void> check_repetition(const Creation& creation) {
+  const ClusterSeen& cluster = creation.cluster;
+  if (!cluster.answers || !cluster.cib.resource) return {};
+  if (const auto here = check_not_elsewhere(cluster.cib, creation.names, cluster.self); !here) return here;
+  const auto exists = [&](const std::string& rest) {
+    return Error{Errc::exists, fmt::format("the database '{}' exists already{}", creation.names.resource, rest)};
+  };
+  if (const mysql::Record& record = cluster.view.record; record.exists() && record.primary != cluster.self)
+    return exists(": run this command on its primary, " + record.primary);
+  if (!creation.options.replication_network.empty() && !creation.server.pid)
+    return exists(", and --replication-network needs its server: repeat this command when that runs");
+  if (const auto wanted = parse_wanted_address(creation.options.ip); wanted && wanted->ip != cluster.cib.address)
+    return exists(fmt::format(": to give it this address, run 'systole add address {} --with {}'", creation.options.ip,
+                              creation.names.resource));
+  return {};
+}
+
 void check_cib(Creation& creation) {
   const CibFacts& cib = creation.cluster.cib;
   for (const std::string& id : cib.taken)
@@ -167,10 +193,6 @@ void check_cib(Creation& creation) {
         fmt::format("the cluster already has an '{}' that this command did not create: choose another name with "
                     "'systole mysql create NAME'",
                     id));
-  if (cib.resource && !has(cib.databases, creation.cluster.self))
-    creation.faults.push_back(
-        fmt::format("the database '{}' was created on {}: to add this node, run 'systole mysql join {}'",
-                    creation.names.resource, join(cib.databases, ", "), creation.names.resource));
   const mysql::Record& record = creation.cluster.view.record;
   if (!cib.resource && record.exists() && record.primary != creation.cluster.self)
     creation.faults.push_back(fmt::format(
@@ -365,7 +387,9 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
       creation.server.settings.unit = each.name;
   check_unit(creation, "");
   if (!creation.drop_in.fault.empty()) creation.faults.push_back(creation.drop_in.fault);
-  if (!creation.server.release) return creation;
+  const auto repeatable = check_repetition(creation);
+  if (!repeatable) creation.faults.push_back(repeatable.error().what);
+  if (!creation.server.release || !repeatable) return creation;
   check_data(creation);
   if (!creation.cluster.answers) return creation;
   check_cib(creation);
@@ -388,6 +412,10 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
 std::vector<std::string> plan_of(const Creation& creation) {
   const std::string& home = creation.options.home;
   std::vector<std::string> plan;
+  if (!creation.cluster.cib.resource || !creation.options.replication_network.empty())
+    plan.push_back(fmt::format(
+        "the account '{}'@'{}' is created in the database, for the replica; password policies do not apply to it",
+        replication_user, creation.pattern));
   if (creation.cluster.cib.resource) {
     plan.push_back(fmt::format("'{}' is in the cluster already: wait until {} is the primary", creation.names.clone(),
                                creation.cluster.self));
@@ -397,9 +425,6 @@ std::vector<std::string> plan_of(const Creation& creation) {
       plan.push_back(fmt::format("the primary returns to {} whenever the server there is in sync", home));
     return plan;
   }
-  plan.push_back(fmt::format(
-      "the account '{}'@'{}' is created in the database, for the replica; password policies do not apply to it",
-      replication_user, creation.pattern));
   plan.push_back(fmt::format("{}, which only root can read, gets its password", creation.names.credentials_file()));
   plan.push_back(drop_in_plan(creation));
   if (!creation.adoption.empty()) plan.push_back(adoption_plan(creation, running_server));
@@ -466,12 +491,21 @@ Result<void> write_configuration(const Creation& creation, Undo& undo) {
   const mysql::ServerPlace place = creation.server.settings.place();
   const auto ip = creation.address ? std::optional(creation.address->ip) : std::nullopt;
   const bool crmd = creation.cluster.crmd;
-  undo.add("remove its records",
-           [&creation] { return forget_records(creation.names, creation.server, creation.cluster.self, true); });
+  // If the same command has run on another node at the same moment, the database is also that node's, and stays.
+  const auto is_alone = std::make_shared<bool>(true);
+  undo.add("remove its records", [&creation, is_alone] {
+    return forget_records(creation.names, creation.server, creation.cluster.self, *is_alone);
+  });
   // The cluster and the service must not both start the server. The service stays off while the cluster could.
   undo.add(
       "remove it from the cluster's configuration, and stop its server",
-      [names = creation.names, crmd, place, ip] { return dissolve(names, crmd, place, ip); }, Undo::Weight::decides);
+      [names = creation.names, self = creation.cluster.self, crmd, place, ip, is_alone]() -> Result<void> {
+        const auto cib = read_cib_now(names);
+        if (!cib) return cib.error();
+        *is_alone = std::ranges::all_of(cib->databases, [&](const std::string& node) { return node == self; });
+        return *is_alone ? dissolve(names, crmd, place, ip) : leave_cluster(names, self, crmd, place);
+      },
+      Undo::Weight::decides);
   if (const auto written = add_to_cib("configuration", xml); !written) return written;
   say(fmt::format("  - the cluster has '{}'{}\n", creation.names.clone(),
                   creation.address ? fmt::format(" and '{}'", creation.names.vip()) : std::string{}));
@@ -496,6 +530,10 @@ Result<void> act(const Creation& creation, Undo& undo, Log& log) {
         [&] { return steps.remember_services(creation.before); },
         [&] { return steps.write_drop_in(creation.drop_in, id, creation.before, creation.log_options); },
         [&] { return steps.retire_services(creation.services); },
+        [&] {  // stopping the server can take minutes
+          const auto cib = read_cib_now(creation.names);
+          return cib ? check_not_elsewhere(*cib, creation.names, creation.cluster.self) : cib.error();
+        },
         [&] { return take_address_over(creation, undo); },
         [&] { return write_configuration(creation, undo); },
     };
@@ -509,6 +547,8 @@ Result<void> act(const Creation& creation, Undo& undo, Log& log) {
       [&](const MysqlView& view) { return view.record.primary == creation.cluster.self && is_primary(view); },
       creation.cluster.cib.resource ? "" : "start");  // clients are waiting for the rollback
   if (!reached) return reached;
+  if (creation.cluster.cib.resource && !creation.options.replication_network.empty())
+    if (const auto made = make_account(creation, undo); !made) return made;
   if (const auto done = follow_connectivity(creation); !done) return done;
   if (const auto done = set_home(creation); !done) return done;
   say(fmt::format("\n{} is the primary, {:.1f} s after the first step.\n", creation.cluster.self,

@@ -336,11 +336,10 @@ Result<void> move_logs(const Joining& joining, Undo& undo) {
 Result<void> enter_cluster(const SetupNames& names, const std::string& self) {
   const Deadline deadline = Deadline::in(sync_timeout);
   for (std::size_t reported = 0; !deadline.over();) {
-    const auto cib = query_cib("/cib/configuration");
-    if (!cib) return cib.error();
-    const CibFacts now = read_cib(*cib, names);
-    const bool listed = has(now.databases, self);
-    const std::size_t instances = now.databases.size() + (listed ? 0 : 1);
+    const auto now = read_cib_now(names);
+    if (!now) return now.error();
+    const bool listed = has(now->databases, self);
+    const std::size_t instances = now->databases.size() + (listed ? 0 : 1);
     if (listed && instances == reported) return {};
     reported = instances;
     const auto set = modify_cib(joined_xml(names, self, instances));
@@ -416,7 +415,9 @@ Result<void> take_out(const Joining& joining) {
 }
 
 Result<void> prepare(const Joining& joining, Undo& undo, std::string& old) {
-  SetupSteps steps(joining.names, joining.server, undo);
+  // What an earlier run has done to the data, the logs and the settings cannot be undone, so no service may start.
+  Undo unused(complain);
+  SetupSteps steps(joining.names, joining.server, joining.drop_in.ours ? unused : undo);
   const unsigned id = server_id_of(joining.cluster.cib, joining.cluster.self);
   const std::vector<std::function<Result<void>()>> all{
       [&] { return take_out(joining); },
@@ -493,6 +494,10 @@ int act(const Joining& joining, Log& log) {
   Undo undo(complain);
   std::string old;
   const auto done = prepare(joining, undo, old);
+  if (!done && joining.drop_in.ours)
+    return take_back("join", done.error(), undo,
+                     "An earlier run had taken the server over. Repeat this command, or give the server back with "
+                     "'systole mysql leave'.");
   if (!done) return take_back("join", done.error(), undo);
   if (joining.has_no_user_data())
     if (const auto gone = mysql::CopyPlaces(joining.server.settings).discard(old); !gone)

@@ -161,6 +161,7 @@ Leaving prepare_leaving(const SetupOptions& options, Log& log) {
   const bool may_be_on = events ? *events == "on" : events.error().code != Errc::not_found;
   leaving.events = may_be_on || mysql::is_switched_on(leaving.server.options, "event-scheduler");
   if (leaving.cluster.cib.resource) read_variables(leaving);
+  if (!leaving.drop_in.fault.empty()) leaving.faults.push_back(leaving.drop_in.fault);
   if (!leaving.faults.empty() || options.finishes) return leaving;
   if (!leaving.listed && !leaving.drop_in.ours)
     leaving.faults.push_back(
@@ -198,7 +199,8 @@ std::vector<std::string> plan_of(const Leaving& leaving) {
   const std::string services = names_of(leaving.drop_in.services);
   plan.push_back(
       services.empty()
-          ? "the server stays stopped, because no service started it before"
+          ? fmt::format("the server stays stopped, because {}",
+                        leaving.drop_in.ours ? "no service started it before" : "the notes in the first file are lost")
           : fmt::format("{} manages the server again, as before the cluster; the data stays as it is now", services));
   std::vector<std::string> own_options = leaving.server.options;
   std::erase(own_options, "--bind-address=*");  // from the drop-in file

@@ -190,9 +190,9 @@ int end_dry_run(std::string_view verb) {
   return exit_code::needs_force;
 }
 
-int take_back(std::string_view verb, const Error& why, Undo& undo) {
+int take_back(std::string_view verb, const Error& why, Undo& undo, std::string_view state) {
   complain(fmt::format("systole mysql {}: {}\n", verb, why.what));
-  complain(undo.all() ? "Everything is as it was before.\n" : "Some steps could not be undone; see above.\n");
+  complain(fmt::format("{}\n", undo.all() ? state : "Some steps could not be undone; see above."));
   return InterruptMark::is_set() ? interrupted_exit_code : exit_code_of(why);
 }
 

@@ -100,7 +100,8 @@ int refuse(std::string_view verb, const std::vector<std::string>& faults);
 int end_dry_run(std::string_view verb);
 
 /// Reports the error, undoes the earlier steps, and says whether all are undone. Returns the exit code.
-int take_back(std::string_view verb, const Error& why, Undo& undo);
+int take_back(std::string_view verb, const Error& why, Undo& undo,
+              std::string_view state = "Everything is as it was before.");
 
 /// Returns the present time for file names: 20261129-074012.
 std::string time_for_names();

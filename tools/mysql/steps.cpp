@@ -469,18 +469,22 @@ Result<void> ask_privately(const OwnServer& server, const std::function<Result<v
   return done;
 }
 
+Result<CibFacts> read_cib_now(const SetupNames& names) {
+  const auto cib = query_cib("/cib/configuration");
+  return cib ? Result<CibFacts>(read_cib(*cib, names)) : cib.error();
+}
+
 Result<void> unlist(const SetupNames& names, const std::string& self,
                     const std::function<Result<void>()>& wait_until_stopped) {
-  const auto cib = query_cib("/cib/configuration");
-  if (!cib) return cib.error();
-  const CibFacts now = read_cib(*cib, names);
-  if (has(now.databases, self)) {
+  const auto now = read_cib_now(names);
+  if (!now) return now.error();
+  if (has(now->databases, self)) {
     const auto out = delete_from_cib(fmt::format("//expression[@id='{}']", names.expression(self)));
     if (!out) return out.error();
   }
   // Only now reduce the number of instances: while two run, the manager could stop the other one, the primary.
   if (const auto stopped = wait_until_stopped(); !stopped) return stopped;
-  const auto left = std::ranges::count_if(now.databases, [&](const std::string& node) { return node != self; });
+  const auto left = std::ranges::count_if(now->databases, [&](const std::string& node) { return node != self; });
   return modify_cib(instances_xml(names, static_cast<std::size_t>(left)));
 }
 
@@ -513,7 +517,8 @@ Result<void> forget_records(const SetupNames& names, const OwnServer& server, co
 Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const std::string& node) {
   const Environment env = process_environment();  // `attributes` refers to it
   const agents::Attributes attributes(env);
-  for (const std::string& name : {mysql::sources_attribute(names.resource), names.address_attribute()})
+  for (const std::string& name :
+       {mysql::sources_attribute(names.resource), mysql::handover_attribute(names.resource), names.address_attribute()})
     if (const auto gone = attributes.delete_permanent(name, node, boot_time() + tool_timeout); !gone) return gone;
   // Keep the notes until the services run: another attempt would need them.
   const auto text = read_file(drop_in.path);
@@ -521,8 +526,12 @@ Result<void> give_back(const SetupNames& names, const DropInSeen& drop_in, const
   std::string notes;
   for (const std::string& line : split(text ? *text : std::string{}, '\n'))
     if (line.starts_with('#')) notes += line + "\n";
-  if (const auto kept = write_file(drop_in.path, notes, true); !kept) return kept;
-  if (const auto restored = restore_services(drop_in.services); !restored) return restored;
+  if (const auto kept = text ? write_file(drop_in.path, notes, true) : Result<void>(); !kept) return kept;
+  auto services = drop_in.ours ? Result<std::vector<OwnService>>(drop_in.services) : find_services();
+  if (!services) return services.error();
+  for (OwnService& each : *services)  // without the notes, they are only released
+    if (!drop_in.ours) each.enabled = each.active = false;
+  if (const auto restored = restore_services(*services); !restored) return restored;
   const mysql::PeerTls tls(agents::paths_from(env), names.resource);
   for (const std::string& file : {names.credentials_file(), tls.own_file(), tls.kept_file()})
     if (const auto gone = remove_file(file); !gone) return gone;

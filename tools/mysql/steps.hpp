@@ -125,6 +125,7 @@ Result<void> await_cluster(const SetupNames& names, Duration timeout, const View
 /// Starts a stopped server that only this program can reach, runs `ask`, and stops it again.
 Result<void> ask_privately(const OwnServer& server, const std::function<Result<void>(const MysqlClient&)>& ask);
 
+Result<CibFacts> read_cib_now(const SetupNames& names);
 /// Removes the node from those that may run an instance.
 Result<void> unlist(const SetupNames& names, const std::string& self,
                     const std::function<Result<void>()>& wait_until_stopped);

@@ -87,8 +87,8 @@ Result<void> check_configuration(const MysqlView& view, const std::string& targe
   if (home && cib::select_first(*home, "//expression", "value") == from)
     return Error{
         Errc::refused,
-        fmt::format("{0} is the database's home, so the primary would return at once. To move it, put {0} into "
-                    "standby, or run 'systole mysql create {1} --home none --yes'",
+        fmt::format("{0} is the database's home, so the primary would return at once. First run 'systole mysql "
+                    "create {1} --home none --yes' there. Or, if its server may stop, put {0} into standby",
                     from, view.resource)};
   if (const std::string why = skips_checks ? "" : mysql::why_clients_would_be_stranded(facts_of(view)); !why.empty())
     return Error{Errc::refused, why + ", or run 'systole mysql switch --yes'"};

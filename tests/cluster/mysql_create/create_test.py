@@ -251,6 +251,9 @@ class CreateAndJoin(PairTest, Scenarios):
         code, said = self.systole("n1", *CREATE)
         self.assertEqual(code, 0, said)
         self.assertIn("in the cluster already", said)
+        code, said = self.systole("n1", "create", "--ip", "10.77.0.77/24", "--yes")
+        self.assertNotEqual(code, 0, said)
+        self.assertIn("systole add address 10.77.0.77/24", said)
 
     @given("one server")
     def test_a_datadir_with_user_data_is_refused(self):
@@ -345,6 +348,14 @@ class CreateAndJoin(PairTest, Scenarios):
         done = self.pair.at("n2", "env", "OCF_RESKEY_CRM_meta_interval=1000", *agent, "monitor", check=False)
         self.assertEqual((done.returncode, "ocf-exit-reason:no server" in done.stderr), (7, True), done.stderr)
 
+    @given("half a copy")
+    def test_a_failed_continuation_starts_no_service(self):
+        self.begin_copy("again")
+        self.assertEqual(self.end("again", signal.SIGINT), 130, self.output("again"))
+        self.assertIn("An earlier run", self.output("again"))
+        self.assertFalse(self.pair.service_runs("n2"))
+        self.assertIsNotNone(self.pair.file("n2", DROP_IN))
+
     @given("half a copy", leaves="a pair")
     def test_once_more_and_both_have_every_write(self):
         self.pair.sql("n1", "CREATE TABLE demo.cards (no CHAR(19) PRIMARY KEY)")
@@ -390,6 +401,22 @@ class CreateAndJoin(PairTest, Scenarios):
         self.assertEqual(account[0][1], "ANY")
         for secret in (CARD, CARD[::-1], "systole_replication", account[0][0]):
             self.assertNotIn(secret.encode(), heard)
+
+    @given("a pair")
+    def test_create_on_the_replica_names_the_primary(self):
+        code, said = self.systole("n2", "create", "--home", "none", "--yes")
+        self.assertNotEqual(code, 0, said)
+        self.assertIn("on its primary, n1", said)
+        self.assertNotIn("RESET", said)
+
+    @given("a pair")
+    def test_another_network_is_admitted_on_both_servers(self):
+        code, said = self.systole("n1", "create", "--replication-network", "192.0.2.%", "--yes")
+        self.assertEqual(code, 0, said)
+        wait_until(lambda: self.pair.sql("n2", "SELECT User FROM mysql.user WHERE Host = '192.0.2.%'"), PATIENCE,
+                   "the account on the replica")
+        self.pair.sql("n1", "DROP USER systole_replication@'192.0.2.%'")
+        wait_until(lambda: self.pair.systole("n1", "status")[0] == 0, PATIENCE, "all to be well", 0.3)
 
     @given("a pair")
     def test_an_upgrade_takes_the_replica_out_and_back(self):
