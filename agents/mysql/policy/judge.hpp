@@ -32,6 +32,7 @@ struct Limits {
   long max_slave_lag_s = 3600;
   bool evict_outdated = false;  // a replica behind max_slave_lag_s, or stopped by an error, gets exit code 5
   bool may_restart = false;     // a replica whose server needs other options fails, so that it is started again
+  bool may_repair = true;       // false for a probe, which runs during maintenance, too
 };
 
 Verdict judge(const Facts& facts, const Limits& limits);

@@ -49,7 +49,8 @@ Verdict monitor_instance(const Instance& instance, Facts facts, const Limits& li
   if (!lacks) verdict.readable = false;
 
   const auto repairs = instance.state.repairs();
-  if (verdict.repair != Repair::none || verdict.may_have_diverged || (repairs && repairs->is_open()))
+  if (limits.may_repair &&
+      (verdict.repair != Repair::none || verdict.may_have_diverged || (repairs && repairs->is_open())))
     request_repair(instance);
   return with_progress(std::move(verdict), repairs ? repairs->progress : RepairProgress{},
                        instance.rejoins && !facts.why_incomplete.empty());

@@ -130,8 +130,11 @@ Result<std::string> meaning_of_force(const Overview& view, bool restored) {
   if (record.exists() && record.primary != view.self)
     return fmt::format(
         "{0} MAY LACK acknowledged writes. If you continue, every write that {1} acknowledged but {0} never received "
-        "is lost.{2}",
-        view.self, record.primary, known_difference(view));
+        "is lost.{2}{3}",
+        view.self, record.primary, known_difference(view),
+        has(complete, record.in_sync)
+            ? fmt::format(" {} HAS THEM ALL: nothing is lost if its database starts and is promoted.", record.in_sync)
+            : "");
   // A forced promotion may have been interrupted after it has written the record. Its retries stop the server.
   if (view.own.exists() && !view.says(view.self, Report::Kind::primary))
     return fmt::format(

@@ -234,12 +234,13 @@ class RequestSteps {
     if (!database_.outdated.empty()) return wait(outdated_words(database_.outdated.front()));
     const auto target = switch_target(database_, "", "");
     for (const auto& [node, report] : database_.reports) {
+      const bool gets_copy = !report.streams && (report.repairs_itself || needs_copy(database_, node));
       // Its old options or certificates may be what keeps it from getting in sync.
       const bool may_be_stuck =
           record_.in_sync.empty() &&
-          (report.streams ? report.tasks.awaits_restart || cannot_reach_replica()
-                          : is_detached(node) && !report.repairs_itself && !needs_copy(database_, node));
-      if (report.kind == Report::Kind::replica && needs_restart(node) && (target || may_be_stuck)) return restart(node);
+          (report.streams ? report.tasks.awaits_restart || cannot_reach_replica() : is_detached(node));
+      if (report.kind == Report::Kind::replica && !gets_copy && needs_restart(node) && (target || may_be_stuck))
+        return restart(node);
     }
     if (!target) return wait(target.error().what);
     return needs_restart(facts_.self) ? restart_primary() : enter(Stage::done);

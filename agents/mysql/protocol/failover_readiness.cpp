@@ -240,11 +240,6 @@ std::string identity_of(const DatabaseFacts& facts, const std::string& node) {
   return reported == facts.reports.end() ? std::string{} : reported->second.identity;
 }
 
-std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node) {
-  const auto reported = facts.reports.find(node);
-  return reported == facts.reports.end() ? 0 : reported->second.metrics.lag_s;
-}
-
 Releases releases_of(const DatabaseFacts& facts) {
   Releases all;
   for (const auto& [node, report] : facts.reports)
@@ -313,8 +308,8 @@ std::optional<Obstacle> first_obstacle(const DatabaseFacts& facts, std::string_v
   if (report.why_incomplete.contains(either_may_be_right))
     return Obstacle{
         fmt::format("{} does not have a complete copy of {}: {}", node, record.primary, report.why_incomplete),
-        fmt::format("compare the table on both (recovery.md, 'The two databases differ'), load what {} lacks "
-                    "there, and only then run {}",
+        fmt::format("compare this table and all others on both (recovery.md, 'The two databases differ'), load what "
+                    "{} lacks there, and only then run {}",
                     record.primary, reseed_command(resource, node))};
   const auto unless_repaired = [&](Obstacle obstacle) {
     return report.repairs_itself ? Obstacle{obstacle.why, "", true} : obstacle;

@@ -39,8 +39,6 @@ std::string outdated_words(const std::string& node);
 
 /// Returns what the node reports about its database; "" if unknown.
 std::string identity_of(const DatabaseFacts& facts, const std::string& node);
-/// Returns how many seconds the replica on this node is behind.
-std::int64_t lag_of(const DatabaseFacts& facts, const std::string& node);
 /// Returns the releases of the servers that run.
 Releases releases_of(const DatabaseFacts& facts);
 /// Returns a node of the record that has published a newer version of it; "" if none has.

@@ -207,6 +207,12 @@ class Manager {
   virtual std::int64_t wall_seconds() const = 0;
   /// Returns whether the cluster has fenced the node since it was last seen, and the node is not back.
   virtual Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const = 0;
+  /// Pacemaker lets a node that shuts down go before another one is promoted, and its report goes with it. In that
+  /// case, this stores in the configuration that the record's primary, which is this node, has stopped its server.
+  virtual Result<void> hand_over(const Record& record, Time deadline) const = 0;
+  enum class Handover { none, stands, node_is_back };
+  /// Returns whether the primary has done that under this record, and whether its node has joined again since.
+  virtual Result<Handover> handover_of(const Record& record, Time deadline) const = 0;
 
   // What the nodes publish, by node.
   virtual Result<std::map<std::string, Report>> reports(Time deadline) const = 0;

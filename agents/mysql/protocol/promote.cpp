@@ -120,7 +120,7 @@ class Promotion {
   /// than its high-water mark; if these two histories contradict each other, the record decides.
   Reply compare_histories(const Grant& grant) {
     const Evidence by = grant.permission.by;
-    const bool record_decides = by != Evidence::founding && by != Evidence::operator_confirmed;
+    const bool record_decides = by != Evidence::founding && !grant.facts.operator_confirmed;
     const Record& record = record_of(grant.facts);
     std::vector<std::string> rivals = request_.live;
     if (record_decides)

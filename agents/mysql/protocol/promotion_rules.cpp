@@ -18,6 +18,7 @@ Evidence evidence(const PromotionFacts& promotion_facts) {
   if (other.promoted) return Evidence::none;
   if (promotion_facts.majority) return Evidence::majority;
   if (other.fenced) return Evidence::fenced;
+  if (other.has_handed_over) return Evidence::handover;
   if (promotion_facts.operator_confirmed) return Evidence::operator_confirmed;
   const bool silent = other.seen && !other.member;
   if (promotion_facts.durability != Durability::lossless && silent) return Evidence::silence;
@@ -91,6 +92,12 @@ std::string waits_for(const PromotionFacts& promotion_facts, const std::string& 
 
 constexpr std::int64_t tolerance_s = 10;
 
+/// Where Pacemaker writes times instead of words, 0 stands for this word.
+bool says(std::string_view node_state, std::string_view name, std::string_view word) {
+  const auto value = between(node_state, " " + std::string(name) + "=\"", "\"");
+  return value == word || value == "0";
+}
+
 /// Parses "2026-11-29 07:50:43Z", perhaps with a fraction. Other time zones have an offset instead of the Z, and are
 /// rejected.
 std::optional<std::int64_t> utc_seconds(const std::string& text) {
@@ -140,6 +147,8 @@ std::string_view to_string(Evidence evidence) {
       return "a majority has stored the record";
     case Evidence::fenced:
       return "the other node was fenced";
+    case Evidence::handover:
+      return "the other node has stopped its server and shut down";
     case Evidence::operator_confirmed:
       return "an administrator confirmed it";
     case Evidence::silence:
@@ -190,7 +199,8 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
                                "which may lack acknowledged transactions",
                                promotion_facts.self, to_string(record)),
             .next = {}};
-  if (!primary && !replica && !promotion_facts.operator_confirmed)
+  const bool is_holder = primary || replica;
+  if (!is_holder && !promotion_facts.operator_confirmed)
     return {.by = Evidence::none,
             .why = fmt::format(
                 "{} has the authoritative data{}{} ({}); the one on this node may lack acknowledged transactions",
@@ -200,7 +210,10 @@ Permission may_promote(const PromotionFacts& promotion_facts) {
   Record next = after_promotion_of(promotion_facts.self, record, promotion_facts.identity);
   // Its GTIDs do not show how others differ from it.
   if (!promotion_facts.why_incomplete.empty()) next.rewinds += 1;
-  if (next.rewinds > record.rewinds && promotion_facts.operator_confirmed) next = with_forced_rewind(next, record);
+  // Without that mark, the two holders would take what they have in addition for unacknowledged, and discard it.
+  const bool passes_holders = !is_holder && !record.in_sync.empty();
+  if ((next.rewinds > record.rewinds || passes_holders) && promotion_facts.operator_confirmed)
+    next = with_forced_rewind(next, record);
   if (other.empty() && primary) return {.by = Evidence::no_other_node, .why = {}, .next = next};
   if (other.empty()) return {.by = Evidence::operator_confirmed, .why = {}, .next = next};
   const Evidence by = evidence(promotion_facts);
@@ -271,12 +284,12 @@ Election elect(const Candidate& self, const std::vector<Candidate>& others) {
 
 // The formats are those of Pacemaker 2.1, as its tools print them.
 
+bool has_left(std::string_view node_state) {
+  return says(node_state, "crmd", "offline") && says(node_state, "expected", "down");
+}
+
 bool is_down(std::string_view node_state) {
-  const auto has = [&](std::string_view name, std::string_view one, std::string_view other) {
-    const auto value = between(node_state, " " + std::string(name) + "=\"", "\"");
-    return value && (*value == one || *value == other);
-  };
-  return has("in_ccm", "false", "0") && has("crmd", "offline", "0") && has("expected", "down", "down");
+  return has_left(node_state) && says(node_state, "in_ccm", "false");
 }
 
 bool was_fenced(std::string_view history, std::int64_t since_s) {

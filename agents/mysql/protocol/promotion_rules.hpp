@@ -37,6 +37,7 @@ enum class Evidence {
                   // its copy of the record is not newer
   majority,       // a change of the record is valid only if a majority of three or more voters has stored it
   fenced,         // the other node was confirmed fenced, and this node has been up since the record was written
+  handover,       // the other node has stopped its server for a shutdown, and resumes only beside this one
   operator_confirmed,  // the operator has confirmed it
   silence,             // not lossless: the other node was a member since this node was started, but no longer is
 };
@@ -53,7 +54,8 @@ struct OtherNode {
   bool fenced = false;     // confirmed after it was lost, and this node has been up since the record was written; this
                            // lasts until it publishes a version again, even if it has joined
   bool seen = false;       // it was a member since this node booted, with the present record
-  bool sync_unproven = false;  // see Report::sync_unproven
+  bool sync_unproven = false;    // see Report::sync_unproven
+  bool has_handed_over = false;  // see Manager::hand_over(); this node has been up since
   bool operator==(const OtherNode&) const = default;
 };
 
@@ -155,6 +157,8 @@ Election elect(const Candidate& self, const std::vector<Candidate>& others);
 /// offline, and it is expected to stay down until it joins again. Pacemaker 2.1.7 and later write times instead of
 /// false and true, and 0 for never.
 bool is_down(std::string_view node_state);
+/// The same, but Corosync may still be running there.
+bool has_left(std::string_view node_state);
 
 /// Reads the output of stonith_admin --history NODE --verbose --output-as=xml, in the time zone UTC. True if a fencing
 /// has succeeded since `since_s` (seconds since 1970), or shortly before: a fenced node is still seen for some seconds.

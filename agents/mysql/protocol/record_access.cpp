@@ -22,6 +22,18 @@ void note_member(NodeState::SeenMembers& all, const std::string& node, const Clu
   all[node] = {.member_s = now_s, .fenced = all[node].fenced && !seen.reports.contains(node)};
 }
 
+/// A replica may be promoted after a handover, without the former primary's knowledge. So it no longer proves anything
+/// to that node that the replica was fenced.
+void note_handover(const Manager& manager, ClusterView& seen, Time deadline) {
+  const Record& record = seen.own;
+  const bool is_away = has(seen.seen, record.primary) && !seen.reports.contains(record.primary);
+  if (record.in_sync.empty() || (!is_away && !has(seen.fenced, record.in_sync))) return;
+  const auto handover = manager.handover_of(record, deadline);
+  seen.partial = seen.partial || !handover;
+  if (handover && *handover == Manager::Handover::stands) seen.handed_over = record.primary;
+  if (!handover || *handover != Manager::Handover::none) std::erase(seen.fenced, record.in_sync);
+}
+
 /// Waits until the primary no longer expects acknowledgements from this replica, so that its stop delays no write.
 void wait_for_primary(const Instance& instance, const Record& record, Time deadline) {
   do {
@@ -139,6 +151,7 @@ ClusterView check_cluster(const Manager& manager, const NodeState& state, Time d
     }
     if (member.fenced) seen.fenced.push_back(node);
   }
+  if (!seen.majority) note_handover(manager, seen, deadline);
   if (asker == Asker::agent && members_seen != *before) state.keep_members(members_seen);
   return seen;
 }

@@ -330,7 +330,8 @@ OtherNode what_is_known_of(const std::string& node, const ClusterView& cluster, 
           .disagrees = has_reported && !agrees_with(reported->second, record),
           .fenced = has(cluster.fenced, node),
           .seen = has(cluster.seen, node),
-          .sync_unproven = has_reported && says_unproven(reported->second, record)};
+          .sync_unproven = has_reported && says_unproven(reported->second, record),
+          .has_handed_over = !node.empty() && cluster.handed_over == node};
 }
 
 }  // namespace systole::mysql

@@ -147,6 +147,10 @@ struct Report {
 };
 /// Returns the name of the attribute.
 std::string report_attribute(std::string_view resource);
+/// Returns the name of the permanent node attribute of Manager::hand_over().
+inline std::string handover_attribute(std::string_view resource) {
+  return std::string(resource) + "-handover";
+}
 /// The text is the kind, the version of the record, and a word for each field that is set: "replica 3.7 streams".
 std::string to_string(const Report& report);
 /// Ignores unknown words, so that nodes can be upgraded one by one. A report with the word v=2 or higher, which this

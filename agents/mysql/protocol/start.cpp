@@ -39,9 +39,9 @@ Result<StartPlan> plan_start(const Instance& instance, Time deadline) {
   plan.replaced = own->primary == instance.self() && primary != instance.self();
   if (plan.replaced) plan.successor = primary;
   if (!shared) plan.successor = shared.error();
-  // Crash recovery of a primary that was alone cannot tell the last acknowledged transactions from others, so it must
-  // not remove any. The rejoin saves them.
-  plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty();
+  // Crash recovery cannot tell the last acknowledged transactions from others, so it removes them only if the successor
+  // has all that were acknowledged. Otherwise the rejoin saves them.
+  plan.launch.cuts_tail = plan.replaced && !own->in_sync.empty() && plan.record.forced <= own->rewinds;
   plan.launch.primary = primary;
   return plan;
 }
@@ -53,10 +53,10 @@ void announce(const Instance& instance, const StartPlan& plan) {
         "acknowledged",
         plan.record.primary));
   else if (plan.replaced)
-    instance.host.report_loss(fmt::format(
-        "{0} became the primary although this node was the primary alone: acknowledged writes that {0} lacks are lost, "
-        "and will be saved here; see 'systole mysql archives'",
-        plan.record.primary));
+    instance.host.report_loss(
+        fmt::format("{0} became the primary although it was not in sync: acknowledged writes that {0} lacks are lost, "
+                    "and will be saved here; see 'systole mysql archives'",
+                    plan.record.primary));
 }
 
 void set_score(const Instance& instance, int score, Time deadline) {

@@ -74,6 +74,13 @@ void end_ban(const Instance& instance, Time deadline) {
   instance.warn_unless(lifted, "the database may be started here only later");
 }
 
+void hand_over(const Instance& instance, Time deadline) {
+  const auto own = instance.state.read();
+  if (!own || own->primary != instance.self() || own->in_sync.empty()) return;
+  if (const auto unproven = is_still_unproven(instance, *own, deadline); unproven && !*unproven)
+    instance.warn_unless(instance.manager.hand_over(*own, deadline), own->in_sync + " may have to wait for this node");
+}
+
 bool can_take_over(const DatabaseFacts& facts) {
   const auto replica = facts.reports.find(facts.record.in_sync);
   return replica != facts.reports.end() && replica->second.kind == Report::Kind::replica &&
@@ -107,6 +114,7 @@ Reply stop(const Instance& instance, const Request& request) {
   if (const auto ended = instance.server.shut_down(kills, deadline); !ended) return failure(ended.error().what);
   withdraw_score(instance, deadline);
   publish_down(instance, deadline);
+  hand_over(instance, instance.within(tool_timeout, deadline));
   end_ban(instance, deadline);
   return {};
 }

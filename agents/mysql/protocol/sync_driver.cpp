@@ -137,6 +137,9 @@ void SyncDriver::feed(SyncEvent first) {
 
 SyncDriver::Answer SyncDriver::act(const ReadCluster&) {
   ClusterView seen = check_cluster(instance_.manager, instance_.state, soon());
+  // A manager that has restarted has forgotten the score, too.
+  if (score_ && !seen.reports.contains(instance_.self()))
+    next_score_ = std::min(next_score_, instance_.within(after_failure));
   if (seen.shared && has_forgotten(sync_.promotion_facts().own, seen.shared, instance_.self(), identity_)) {
     // The cluster may have had no record at the start. This one must not be adopted before the database was asked.
     const auto own = recover_own(instance_, *seen.shared, soon());

@@ -80,8 +80,9 @@ struct ClusterView {
   std::vector<std::string> seen = {};          // nodes that were members at some time since this node booted
   std::vector<std::string> fenced = {};        // nodes confirmed fenced, see OtherNode::fenced
   bool majority = false;
-  bool unguarded = false;  // see durability_in_force()
-  bool partial = false;    // see PromotionFacts::partial
+  bool unguarded = false;        // see durability_in_force()
+  bool partial = false;          // see PromotionFacts::partial
+  std::string handed_over = {};  // the primary, if OtherNode::has_handed_over
 };
 /// Returns what the cluster's state says about a node of the record.
 OtherNode what_is_known_of(const std::string& node, const ClusterView& cluster, const Record& record);

@@ -300,17 +300,41 @@ Result<bool> ClusterManager::fenced(const std::string& node, std::int64_t last_s
     return fenced && fenced->contains(node);
   }
   const Error silent{Errc::not_connected, fmt::format("the cluster did not say whether {} was fenced", node)};
-  const auto state =
-      run_program({"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)},
-                  env_, deadline);
-  if (!state || (state->code != 0 && state->code != no_such)) return silent;
-  if (!is_down(state->out)) return false;
+  const auto state = node_state(node, deadline);
+  if (!state) return silent;
+  if (!is_down(*state)) return false;
   Environment utc = env_;
   utc["TZ"] = "UTC0";
   // Without --verbose Pacemaker 2.1.5 shows the oldest of several successes as the last one.
   const auto history = run_program({"stonith_admin", "--history", node, "--verbose", "--output-as=xml"}, utc, deadline);
   if (!history || history->code != 0) return silent;
   return was_fenced(history->out, last_seen_s);
+}
+
+Result<std::string> ClusterManager::node_state(const std::string& node, Time deadline) const {
+  const auto state =
+      run_program({"cibadmin", "--query", "--no-children", "--xpath", fmt::format("//node_state[@uname='{}']", node)},
+                  env_, deadline);
+  if (state && (state->code == 0 || state->code == no_such)) return state->out;
+  return Error{Errc::not_connected, fmt::format("the cluster did not report the state of {}", node)};
+}
+
+Result<void> ClusterManager::hand_over(const Record& record, Time deadline) const {
+  if (agents::crmd_called(env_)) return {};
+  const auto shutdown = attributes_.transient("shutdown", record.primary, deadline);
+  if (!shutdown) return shutdown.error().code == Errc::not_found ? Result<void>() : shutdown.error();
+  if (shutdown->empty() || *shutdown == "0") return {};
+  return attributes_.set_permanent(handover_attribute(resource_), to_string(record), record.primary, deadline);
+}
+
+Result<Manager::Handover> ClusterManager::handover_of(const Record& record, Time deadline) const {
+  if (agents::crmd_called(env_) || record.primary.contains('\'')) return Handover::none;
+  const auto stored = attributes_.permanent(handover_attribute(resource_), record.primary, deadline);
+  if (!stored && stored.error().code != Errc::not_found) return stored.error();
+  if (!stored || parse_record(*stored) != record) return Handover::none;
+  const auto state = node_state(record.primary, deadline);
+  if (!state) return state.error();
+  return has_left(*state) ? Handover::stands : Handover::node_is_back;
 }
 
 std::int64_t ClusterManager::wall_seconds() const {

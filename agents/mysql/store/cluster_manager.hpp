@@ -37,6 +37,8 @@ class ClusterManager : public Manager {
   Result<Safeguards> safeguards(Time deadline) const override;
   std::int64_t wall_seconds() const override;
   Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
+  Result<void> hand_over(const Record& record, Time deadline) const override;
+  Result<Handover> handover_of(const Record& record, Time deadline) const override;
   Result<std::map<std::string, Report>> reports(Time deadline) const override;
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
   Result<void> publish(const Report& report, Time deadline) const override;
@@ -74,6 +76,8 @@ class ClusterManager : public Manager {
   std::optional<std::map<std::string, std::string>> ask_socket(const std::string& name, const std::string& node,
                                                                Time deadline) const;
   Outcome create(const Record& wanted, Time deadline) const;
+  /// Returns the node's element in Pacemaker's status; "" if there is none.
+  Result<std::string> node_state(const std::string& node, Time deadline) const;
   std::string report_name() const { return report_attribute(resource_); }
 
   const Environment& env_;

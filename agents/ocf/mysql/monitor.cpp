@@ -30,7 +30,8 @@ namespace {
 Limits limits_of(const Call& call, const Settings& settings) {
   return {.max_slave_lag_s = settings.max_slave_lag_s,
           .evict_outdated = settings.evict_outdated,
-          .may_restart = !call.is_probe()};
+          .may_restart = !call.is_probe(),
+          .may_repair = !call.is_probe()};
 }
 
 /// Finds the primary of a read-only server. The cluster is asked only if the record on this node names another one than

@@ -280,6 +280,7 @@ TEST(MysqlRejoin, archives_received_transactions_that_the_new_primary_never_had)
   ASSERT_NO_FATAL_FAILURE(
       run_each(rig, "n1", {"INSERT INTO d.t VALUES (700), (701)", "FLUSH BINARY LOGS", "CREATE TABLE d.late (a INT)"}));
   ASSERT_TRUE(eventually([&] { return rig.slave("n2", "Gtid_IO_Pos") == rig.sql("n1", "SELECT @@gtid_binlog_pos"); }));
+  rig.release("n2");  // an in-sync replica would need a new copy
   rig.kill_server("n1");
   rig.force("n3");
   ASSERT_EQ(rig.call("n3", "promote", Rig::promotion("n3", "n3")).code, 0);

@@ -65,7 +65,7 @@ set_tests_properties(lossless_ping PROPERTIES COST 1200 LABELS all)
 lossless_test(pacemaker --manager pacemaker
   --only kill-server power-primary switch-over replica-in-standby drain empty-disk)
 lossless_test(fencing --manager pacemaker --mode fencing --only power-primary cut-all cut-replication-then-kill switch-over
-  donor-dies)
+  donor-dies shut-down-primary)
 lossless_test(crmd_fencing --mode fencing --only power-primary power-replica cut-all cut-replication-then-kill switch-over
   cold-start-ahead)
 # The witness is one of a majority, and the tests with MySQL include Pacemaker with fencing.

@@ -29,6 +29,8 @@ ALL = (
              databases=ANY),
     Scenario("power-primary", "the primary's machine loses power", crashes.power_off_primary, Promise(KEPT, KEPT),
              databases=ANY),
+    Scenario("shut-down-primary", "the primary's machine is shut down, twice", crashes.shut_down_primary,
+             Promise(KEPT, KEPT)),
     Scenario("power-replica", "the replica's machine loses power", crashes.power_off_replica, Promise(KEPT, KEPT),
              databases=ANY),
     Scenario("stop-replica-server", "the replica's server is frozen for 12 s", crashes.freeze_replica_server,

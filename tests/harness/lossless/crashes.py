@@ -28,6 +28,27 @@ def power_off_primary(trial):
     trial.healed()
 
 
+def shut_down_primary(trial):
+    """The second time, the node does not lead the cluster: Pacemaker then lets it go before the promotion."""
+    trial.harm()
+    node = trial.primary
+    for _ in range(2):
+        if trial.primary != node:
+            trial.cluster.move(trial.primary, node)
+            wait_until(lambda: trial.cluster.redundant() == node, 60, "the switchover", 0.1, trial.cluster.summary)
+            trial.cluster.move_is_over(node)
+            trial.wait_for_redundancy(SERVES_LIMIT)
+        manager = trial.cluster.at(node, "pgrep", "-ox", "pacemakerd|crmd").stdout.strip()
+        trial.cluster.at(node, "sh", "-c", f"kill {manager} && timeout 120 tail -s 0.05 --pid {manager} -f /dev/null")
+        trial.power_off(node)
+        if not trial.someone_serves([trial.replica]):
+            trial.wrong(f"{trial.replica} did not take over after the shutdown of {node}")
+        trial.power_on(node)
+        trial.await_return()
+        trial.wait_for_redundancy(SERVES_LIMIT)
+    trial.healed()
+
+
 def power_off_replica(trial):
     """Writers wait until the primary may continue alone."""
     trial.harm()

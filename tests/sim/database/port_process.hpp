@@ -104,6 +104,9 @@ class PortProcess final : public Process,
   Result<mysql::Safeguards> safeguards(Time deadline) const override;
   std::int64_t wall_seconds() const override { return to_ms(time().time_since_epoch()) / 1000; }
   Result<bool> fenced(const std::string& node, std::int64_t last_seen_s, Time deadline) const override;
+  // Only Pacemaker needs these.
+  Result<void> hand_over(const mysql::Record&, Time) const override { return {}; }
+  Result<Handover> handover_of(const mysql::Record&, Time) const override { return Handover::none; }
   Result<std::map<std::string, Report>> reports(Time deadline) const override;
   Result<std::map<std::string, std::string>> histories(Time deadline) const override;
   Result<void> publish(const Report& report, Time deadline) const override;

@@ -163,6 +163,27 @@ TEST_F(AfterALoss, a_node_that_was_fenced_is_known_to_be_out) {
   EXPECT_EQ(look().fenced, std::vector<std::string>{"n2"});
 }
 
+TEST_F(AfterALoss, fencing_is_no_evidence_after_this_nodes_own_handover) {
+  ASSERT_TRUE(OwnCopy(agents::paths_from(env_), "db").keep(parse_record("e=3 q=7 p=n1 s=n2").value()));
+  tools_say("down", "success");
+  fake("attrd_updater", "echo 'name=\"db-report\" host=\"n1\" value=\"replica 3.7\"'");
+  for (const std::string stored : {"e=3 q=7 p=n1 s=n2", "e=2 q=1 p=n1 s=n2"}) {
+    fake("crm_attribute", "case $* in *fencing-enabled*) exit 105;; *stonith-enabled*) echo true;; *handover*) echo '" +
+                              stored + "';; *) echo 'e=3 q=7 p=n1 s=n2';; esac");
+    EXPECT_EQ(look().fenced.empty(), stored.starts_with("e=3")) << stored;
+  }
+}
+
+TEST_F(AfterALoss, a_handover_counts_only_until_the_node_joins_again) {
+  ASSERT_TRUE(OwnCopy(agents::paths_from(env_), "db").keep(parse_record("e=4 q=1 p=n2 s=n1").value()));
+  fake("attrd_updater", "echo 'name=\"db-report\" host=\"n1\" value=\"replica 4.1\"'");
+  fake("crm_attribute", "case $* in *-enabled*) echo false;; *) echo 'e=4 q=1 p=n2 s=n1';; esac");
+  tools_say("down", "failed");
+  EXPECT_EQ(look().handed_over, "n2");
+  tools_say("member", "failed");
+  EXPECT_EQ(look().handed_over, "");
+}
+
 TEST_F(AfterALoss, failed_old_or_pending_fencing_is_not_evidence) {
   tools_say("down", "failed");
   EXPECT_TRUE(look().fenced.empty());

@@ -273,10 +273,9 @@ TEST_F(Action, is_never_granted_a_promotion_because_a_tool_fails) {
   keep("e=3 q=7 p=n2 s=n1");
   ASSERT_TRUE(promotion_facts().value().other.seen);
   const std::string fails = "[ $(wc -l <$LOG) = $FAILING ] && exit 102\n";
-  fake(
-      "crm_attribute",
-      fails +
-          "case $* in *fencing-enabled*) exit 105;; *stonith-enabled*) echo true;; *) echo 'e=3 q=7 p=n2 s=n1';; esac");
+  fake("crm_attribute", fails +
+                            "case $* in *fencing-enabled*|*handover*) exit 105;; *stonith-enabled*) echo true;; "
+                            "*) echo 'e=3 q=7 p=n2 s=n1';; esac");
   fake("attrd_updater", fails + "exit 105");
   fake("crm_node", fails + "echo n1");
   fake("cibadmin", fails + R"(echo '<node_state in_ccm="false" crmd="offline" expected="down"/>')");

@@ -86,6 +86,12 @@ TEST(Promotion, an_operators_override_drops_the_replica_from_the_record) {
   EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=1 p=n1 s=-");
 }
 
+TEST(Promotion, of_a_third_node_marks_the_holders_writes_as_lost) {
+  PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n3");
+  now.operator_confirmed = true;
+  EXPECT_EQ(to_string(may_promote(now).next), "e=4 q=0 p=n1 s=- r=1 f=1");
+}
+
 TEST(Promotion, only_crash_safe_accepts_a_former_members_silence_as_evidence) {
   PromotionFacts now = promotion_facts("e=3 q=1 p=n2 s=n1");
   now.other = silent;

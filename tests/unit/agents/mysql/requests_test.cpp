@@ -254,6 +254,18 @@ TEST_F(AdminRequests, do_not_wait_long_for_a_stopped_applier) {
   EXPECT_EQ(step(alone, "primary 3.2", stopped), Stage::failed);
 }
 
+TEST_F(AdminRequests, for_a_restart_never_abort_a_third_nodes_copy) {
+  request.kind = AdminRequest::Kind::restart;
+  request.skips_checks = true;
+  ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));
+  facts.database.reports["n0"] = {.kind = Report::Kind::replica, .epoch = 3, .sequence = 1};
+  facts.database.reports["n0"].repairs_itself = true;
+  facts.database.reports["n0"].checks.examined_for = request.by;
+  request = next_step(request, facts);
+  EXPECT_EQ(request.stage, Stage::restarting);
+  EXPECT_EQ(request.node, "n2");
+}
+
 TEST_F(AdminRequests, restart_a_replica_that_refuses_the_primary) {
   request.kind = AdminRequest::Kind::restart;
   ASSERT_NO_FATAL_FAILURE(advance_to(Stage::waiting));

@@ -34,6 +34,10 @@ TEST(MysqlForce, says_that_this_node_may_lack_writes) {
   EXPECT_TRUE(has(reported("e=3 q=1 p=n2 s=-", "e=2 q=0 p=n1 s=n2"), "n1 MAY LACK"));
 }
 
+TEST(MysqlForce, names_the_replica_that_has_every_write) {
+  EXPECT_TRUE(has(reported("e=3 q=1 p=n2 s=n3", "e=3 q=1 p=n2 s=n3"), "n3 HAS THEM ALL"));
+}
+
 TEST(MysqlForce, says_that_it_undoes_a_restore) {
   MysqlView view{.resource = "db", .self = "n1", .record = *mysql::parse_record("e=4 q=0 p=n2 s=- r=1")};
   view.shared = view.own = view.record;
