@@ -163,7 +163,7 @@ TEST_F(AfterALoss, a_node_that_was_fenced_is_known_to_be_out) {
   EXPECT_EQ(look().fenced, std::vector<std::string>{"n2"});
 }
 
-TEST_F(AfterALoss, fencing_is_no_evidence_after_this_nodes_own_handover) {
+TEST_F(AfterALoss, fencing_proves_nothing_after_this_nodes_own_handover) {
   ASSERT_TRUE(OwnCopy(agents::paths_from(env_), "db").keep(parse_record("e=3 q=7 p=n1 s=n2").value()));
   tools_say("down", "success");
   fake("attrd_updater", "echo 'name=\"db-report\" host=\"n1\" value=\"replica 3.7\"'");
