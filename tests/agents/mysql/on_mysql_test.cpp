@@ -342,6 +342,25 @@ TEST_F(OnMysql, a_vanished_relay_log_is_not_forgotten_by_a_restart) {
   expect_no_promotion("relay log is gone");
 }
 
+TEST_F(OnMysql, deleted_relay_logs_keep_only_a_replica_from_promotion) {
+  const auto delete_relay_logs = [&] {
+    for (const auto& entry : fs::directory_iterator(rig().folder("n2") + "/data"))
+      if (entry.path().filename().string().contains("relay-bin.0")) fs::remove(entry.path());
+  };
+  ASSERT_NO_FATAL_FAILURE(crash_with_one_received());
+  delete_relay_logs();
+  expect_no_promotion("relay");
+  rig().force("n2");
+  for (const bool is_forced : {true, false}) {
+    const Answer promoted = rig().call("n2", "promote", Rig::promotion("n2", "n2"));
+    ASSERT_EQ(promoted.code, 0) << is_forced << promoted.err;
+    delete_relay_logs();
+    rig().kill_server("n2");
+    ASSERT_EQ(rig().call("n2", "start").code, 0);
+  }
+  run("n2", "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'other'");  // it can become a replica again
+}
+
 TEST_F(OnMysql, commits_wait_again_after_the_log_was_renumbered) {
   run("n1", "FLUSH BINARY LOGS");
   run("n1", "INSERT INTO d.t VALUES (1)");

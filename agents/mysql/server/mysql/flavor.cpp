@@ -18,6 +18,7 @@
 #include "common/base/handles.hpp"
 #include "common/base/text.hpp"
 #include "common/os/files.hpp"
+#include "common/os/folders.hpp"
 #include "common/os/process.hpp"
 
 namespace systole::mysql {
@@ -184,6 +185,17 @@ Result<void> check_nothing_is_hidden(const Own& own, const Settings& settings) {
                                           to_string(hidden->whole))};
 }
 
+/// A server that has no source keeps an empty relay log. If that was deleted, it would pass for lost transactions. Such
+/// a server does not open the index at its start, and RESET REPLICA leaves it alone.
+Result<void> unlist_deleted_relay_logs(const std::string& index, const Settings& settings) {
+  auto listed = indexed_logs(index, settings);
+  if (!listed) return {};  // the drain reports an unreadable one
+  const auto rights = Owner(settings).rights();
+  if (!rights) return rights.error();
+  if (std::erase_if(*listed, std::not_fn(may_exist)) == 0) return {};
+  return write_file(index, listed->empty() ? "" : join(*listed, "\n") + "\n", true, 0640);
+}
+
 /// Returns whether the applier is at the end of the relay log. What it has not applied then, it never will, as after
 /// RESET BINARY LOGS AND GTIDS.
 bool is_idle(LocalServer& server, const Own& own, Deadline deadline) {
@@ -251,7 +263,10 @@ class MysqlFlavor final : public Flavor {
                                          Deadline deadline) const override {
     const auto own = read_own(server, deadline);
     if (!own) return own.error();
-    if (!own->status) return server.take_fresh_server_id(deadline);
+    if (!own->status) {
+      const auto tidied = unlist_deleted_relay_logs(own->variables.relay_log_index, settings);
+      return tidied ? server.take_fresh_server_id(deadline) : tidied.error();
+    }
     const auto id = id_of_applier(settings, own->variables.server_id);
     const auto set = id ? server.run(fmt::format("SET GLOBAL server_id={}", *id), deadline) : id.error();
     return set ? id : set.error();
