@@ -752,6 +752,20 @@ std::vector<AddressView> clients_addresses(const cib::Configuration& configurati
   return all;
 }
 
+bool is_expelled(const ipc::ClusterInfo& cluster) {
+  const auto self = std::ranges::find(cluster.nodes, cluster.self, &ipc::NodeInfo::name);
+  return self != cluster.nodes.end() && !self->stores && !self->witness && cluster.lease_ms == 0 &&
+         cluster.leader != cluster.self;
+}
+
+/// The leader tells such a node nothing, so what it knows about the others is old.
+void judge_expelled(const ipc::ClusterInfo& cluster, Findings& findings) {
+  Finding disk = failed_disk({.name = cluster.self, .links = {}});
+  disk.kind = Kind::cut_off;
+  disk.advice.push_back(fmt::format("run 'systole status' on {} to see the rest of the cluster", cluster.leader));
+  findings.add(std::move(disk));
+}
+
 }  // namespace
 
 StatusView make_status(const Situation& situation) {
@@ -796,6 +810,8 @@ StatusView make_status(const Situation& situation) {
                        fmt::format("{} is joining the cluster, and knows no leader yet", cluster.self)});
   else if (is_outside)
     judge_cut_off(cluster, view.findings);
+  else if (is_expelled(cluster))
+    judge_expelled(cluster, view.findings);
   else if (is_starting(situation))
     view.findings.add(waiting_for_leader(cluster));
   else

@@ -120,6 +120,14 @@ TEST_F(StatusTest, an_election_without_enough_voters_vouches_for_no_node) {
   EXPECT_EQ(view().exit_code(), 3) << status_text(view(), false);
 }
 
+TEST_F(StatusTest, an_expelled_node_does_not_judge_the_others) {
+  daemon.cluster.leader = "n2";
+  daemon.cluster.lease_ms = 0;
+  daemon.cluster.nodes.at(0).stores = false;
+  EXPECT_TRUE(view().knows_only_itself());
+  EXPECT_TRUE(tests::has_facts(status_text(view(), false), {"n1 cannot write", "df -h", "'systole status' on n2"}));
+}
+
 TEST_F(StatusTest, the_wait_for_the_first_leader_has_an_end) {
   daemon.cluster.leader.clear();
   daemon.cluster.lease_ms = 1000;
