@@ -412,6 +412,9 @@ Creation prepare_creation(const SetupOptions& options, Log& log) {
 std::vector<std::string> plan_of(const Creation& creation) {
   const std::string& home = creation.options.home;
   std::vector<std::string> plan;
+  if (const std::string& address = creation.options.address; !address.empty())
+    plan.push_back(fmt::format("the other nodes replicate from {}{}", address,
+                               has_address(addresses_with_networks(), address) ? "" : ", WHICH NO INTERFACE HERE HAS"));
   if (!creation.cluster.cib.resource || !creation.options.replication_network.empty())
     plan.push_back(fmt::format(
         "the account '{}'@'{}' is created in the database, for the replica; password policies do not apply to it",
@@ -591,7 +594,8 @@ int mysql_create(const SetupOptions& options, std::string* last_words) {
   say(fmt::format("Database '{}' on {}, {} in {}:\n{}", creation.names.resource, creation.cluster.self,
                   creation.server.version, creation.server.settings.datadir, numbered(plan_of(creation))));
   if (!options.yes) return end_dry_run("create");
-  const auto connected = creation.server.pid ? connected_clients(creation.server) : Rows{};
+  const auto connected =
+      creation.server.pid && !creation.cluster.cib.resource ? connected_clients(creation.server) : Rows{};
   const InterruptMark mark;
   const TerminalMayGo terminal;
   Undo undo(complain);

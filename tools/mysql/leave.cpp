@@ -337,8 +337,9 @@ Result<void> act(const Leaving& leaving, Log& log) {
   if (const auto done = forget_records(leaving.names, leaving.server, leaving.cluster.self, ended); !done) return done;
   if (const auto done = give_back(leaving.names, leaving.drop_in, leaving.cluster.self); !done) return done;
   const std::string services = names_of(leaving.drop_in.services);
-  say(services.empty() ? "\nThe server is stopped and no longer belongs to the cluster.\n"
-                       : fmt::format("\nThe server is managed by {} again.\n", services));
+  say(services.empty()
+          ? "\nThe server is stopped and no longer belongs to the cluster. Enable and start its service to use it.\n"
+          : fmt::format("\nThe server is managed by {} again.\n", services));
   const OwnServer after = check_server(leaving.names.credentials_file());  // without the drop-in file
   if (const std::string listens = mysql::loopback_address_in(after.options); !listens.empty())
     say(

@@ -196,26 +196,24 @@ class Cases(Fixture):
 
     def test_rows_too_many_to_hash_are_missed(self):
         """The primary cannot read them within the time limit, and the replica has no row that would end the range."""
-        self.replicate("CREATE TABLE bulk (id INT PRIMARY KEY, " + ", ".join(f"c{i} TEXT" for i in range(100)) + ")")
+        columns = [f"c{i}" for i in range(100)]
+        self.replicate(f"CREATE TABLE bulk (id INT PRIMARY KEY, {' TEXT, '.join(columns)} TEXT)")
         self.until_compared_again()
-        self.sql(self.primary, "SET sql_log_bin = 0; INSERT bulk (id, " + ", ".join(f"c{i}" for i in range(100)) +
-                 ") VALUES (0" + ", ''" * 100 + ");" +
-                 "".join(f"INSERT bulk SELECT id + {1 << i}, " + ", ".join(f"c{k}" for k in range(100)) + " FROM bulk;"
-                         for i in range(18)))
+        doubling = "".join(f"INSERT bulk SELECT id + {1 << i}, {', '.join(columns)} FROM bulk;" for i in range(18))
+        self.sql(self.primary, "SET sql_log_bin = 0; INSERT bulk VALUES (0" + ", ''" * len(columns) + ");" + doubling)
         self.end_rest()
         self.until_copied(self.replica, "shop.bulk differs")
         self.replicate("DROP TABLE bulk")
 
     def test_a_value_near_the_packet_limit_hides_nothing(self):
-        self.replicate("CREATE TABLE maps (id INT PRIMARY KEY, a INT, line GEOMETRY, doc JSON, flags BIT(3));"
-                       "INSERT maps VALUES (1, 1,"
-                       " ST_GeomFromText(CONCAT('LINESTRING(', REPEAT('1 1,', 50000), '2 2)')),"
-                       " JSON_ARRAY(REPEAT('x', 800000)), 5)")
+        line = "ST_GeomFromText(CONCAT('LINESTRING(', REPEAT('1 1,', 50000), '2 {})'))"
+        self.replicate("CREATE TABLE maps (id INT PRIMARY KEY, line GEOMETRY, doc JSON, flags BIT(3));"
+                       f"INSERT maps VALUES (1, {line.format(2)}, JSON_ARRAY(REPEAT('x', 800000)), 5)")
         limit = self.sql(self.primary, "SELECT @@global.max_allowed_packet")
         for node in NODES:
             self.sql(node, "SET GLOBAL max_allowed_packet = 1048576")
         self.until_compared_again()
-        self.sql(self.primary, "SET sql_log_bin = 0; UPDATE maps SET a = 2")
+        self.sql(self.primary, f"SET sql_log_bin = 0; UPDATE maps SET line = {line.format(3)}")
         self.end_rest()
         self.wait(lambda: "shop.maps differs" in self.log(self.replica), "the difference")
         for node in NODES:
