@@ -689,9 +689,10 @@ Result<void> check_not_of_member(const ipc::ClusterInfo& cluster, const std::str
   for (const ipc::NodeInfo& node : cluster.nodes)
     if (std::ranges::any_of(node.links, is_it, &ipc::LinkInfo::address)) return taken(node.name);
   // The daemon reports only its peers' addresses.
-  if (const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf)))
-    for (const config::NodeConf& node : conf->nodes)
-      if (std::ranges::any_of(node.addresses, is_it)) return taken(node.name);
+  const auto conf = config::read_cluster_conf(std::string(config::default_cluster_conf));
+  if (!conf) return conf.error().code == Errc::not_found ? Result<void>() : conf.error();
+  for (const config::NodeConf& node : conf->nodes)
+    if (std::ranges::any_of(node.addresses, is_it)) return taken(node.name);
   return {};
 }
 
